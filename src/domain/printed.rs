@@ -9,7 +9,7 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 /// What this program is called. The service's own tool has the first name, too, so that this one is installed by both.
-const NAMES: [&str; 2] = ["whizbang", "whizbang-ops"];
+pub const NAMES: [&str; 2] = ["whizbang", "whizbang-ops"];
 
 /// The name by which this run was started.
 static PROGRAM: OnceLock<&'static str> = OnceLock::new();

@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use unicode_width::UnicodeWidthStr;
 
 use super::kind::Need;
+use crate::domain::printed::NAMES;
 
 /// Blanks between two columns.
 pub const GAP: usize = 2;
@@ -60,35 +61,42 @@ pub fn fit(wishes: &[Wish], terminal: usize) -> Vec<Option<usize>> {
     widths
 }
 
-/// Breaks a text at blanks into lines of at most `width`. A longer word stays whole, for it may be an id, and so does a
-/// command of ours, for it is there to be copied: in backquotes, or from a colon to the end of the text.
+/// Breaks a text at blanks into lines of at most `width`.
+///
+/// What people copy stays on one line, however long it is: an id, a quotation, and a command that follows a colon.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
     if width < NARROWEST || text.width() <= width {
         return vec![text.to_owned()];
     }
-    let follows_colon = |at: &usize| text[..*at].ends_with(' ') && text[..*at].trim_end().ends_with(':');
-    let last = text.match_indices("whizbang ").map(|(at, _)| at).find(follows_colon);
-    let (text, command) = last.map_or((text, None), |at| (text[..at].trim_end(), Some(&text[at..])));
-    let begun =
-        |part: &&mut String| part.rsplit_once("`whizbang").is_some_and(|(_, rest)| !rest.contains('`'));
-    let mut parts: Vec<String> = Vec::new();
-    for word in text.split(' ') {
-        // A quoted value stays with its flag.
-        let is_flag = |part: &String| part.starts_with("--") && !part.contains(' ') && word.starts_with('\'');
-        match parts.last_mut().filter(|part| begun(part) || is_flag(part)) {
-            Some(command) => *command = format!("{command} {word}"),
-            None => parts.push(word.to_owned()),
-        }
-    }
-    parts.extend(command.map(str::to_owned));
+    let (text, command) = text
+        .match_indices(": ")
+        .map(|(colon, _)| (&text[..=colon], text[colon + 1..].trim_start()))
+        .find(|(_, rest)| rest.split_once(' ').is_some_and(|(first, _)| NAMES.contains(&first)))
+        .map_or((text, None), |(label, command)| (label, Some(command)));
     let mut lines: Vec<String> = Vec::new();
-    for part in parts {
-        match lines.last_mut().filter(|line| line.width() + 1 + part.width() <= width) {
-            Some(line) => *line = format!("{line} {part}"),
-            None => lines.push(part),
+    for word in words(text).into_iter().chain(command.map(str::to_owned)) {
+        match lines.last_mut().filter(|line| line.width() + 1 + word.width() <= width) {
+            Some(line) => *line = format!("{line} {word}"),
+            None => lines.push(word),
         }
     }
     lines
+}
+
+/// Splits a text where a line may end. Quoted code is one word, and so is a flag with its quoted value.
+fn words(text: &str) -> Vec<String> {
+    let mut words: Vec<String> = Vec::new();
+    for next in text.split(' ') {
+        let goes_on = |word: &&mut String| match word.trim_start_matches('(').strip_prefix('`') {
+            Some(code) => !code.contains('`'),
+            None => word.starts_with("--") && !word.contains(' ') && next.starts_with('\''),
+        };
+        match words.last_mut().filter(goes_on) {
+            Some(word) => *word = format!("{word} {next}"),
+            None => words.push(next.to_owned()),
+        }
+    }
+    words
 }
 
 /// A .NET type without namespace and assembly, which is what fits: `OrderPlaced`.
@@ -148,6 +156,8 @@ mod tests {
         let command = "whizbang undo 019e0000 --reason '..'";
         assert_eq!(wrap(&format!("take back: {command}"), 60), [format!("take back: {command}")]);
         assert_eq!(wrap(&format!("take back: {command}"), 40), ["take back:", command]);
+        let command = command.replace("whizbang", "whizbang-ops");
+        assert_eq!(wrap(&format!("take back: {command}"), 40), ["take back:", &command]);
         assert_eq!(
             wrap("more of these rows follow: --after '1~2'", 38),
             ["more of these rows follow:", "--after '1~2'"]
@@ -164,6 +174,14 @@ mod tests {
                 "`whizbang stream blocked 019e0000` says why,",
                 "and Envelope`1 is no command"
             ]
+        );
+    }
+
+    #[test]
+    fn any_quoted_code_is_one_word() {
+        assert_eq!(
+            words("run (`GRANT a TO b`) or `ls`, now"),
+            ["run", "(`GRANT a TO b`)", "or", "`ls`,", "now"]
         );
     }
 
