@@ -152,6 +152,7 @@ impl View {
         let errors =
             seen.errors.into_iter().map(|(signature, error)| (signature.to_string(), error)).collect();
         let mut view = Self { members: count, common, errors, ..Self::default() };
+        progress.begin(count);
         let (begun, mut from) = (Clock::now(), i32::MIN);
         while begun.elapsed() <= JUDGING {
             let (claim, next) = bulk::page(tx, from, PORTION).await?;

@@ -194,8 +194,8 @@ impl Seen {
                     out.count("whizbang_work_rows", &[labels[0], labels[1], ("state", name)], rows);
                 }
             }
-            out.count("whizbang_failed_work_rows", &labels, states.iter().map(|one| one.failed).sum());
-            out.count("whizbang_poison_candidates", &labels, states.iter().map(|one| one.poison).sum());
+            out.count("whizbang_failed_work_rows", &labels, states.failed);
+            out.count("whizbang_poison_candidates", &labels, states.poison);
             if let Some(age) = age(vitals.now, vitals.oldest_waiting(table)) {
                 out.add("whizbang_oldest_waiting_row_age_seconds", &labels, age);
             }

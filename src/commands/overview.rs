@@ -1,8 +1,10 @@
 //! `whizbang overview`, and `whizbang` alone: what somebody has to see to in a service, what goes on by itself, and where its
 //! messages are.
 
+mod outage;
 mod screen;
 
+pub(super) use outage::Transient;
 pub(super) use screen::screen;
 
 use clap::Args;
@@ -15,7 +17,6 @@ use super::vitals::Vitals;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::diagnosis::{Asked, Cause, Survey};
-use crate::domain::instant::Instant;
 use crate::domain::tables::{WorkTable, table_name};
 use crate::domain::work_row::WorkState;
 use crate::error::{ExitStatus, Result};
@@ -56,16 +57,24 @@ impl Overview {
             deaths_by_hour: true,
             ..How::of(context, self.min_attempts)
         };
-        let services = Vitals::look(&mut context.store, &how).await?;
+        let mut services = Vitals::look(&mut context.store, &how).await?;
         context.adopt_server_clock();
         let status = Vitals::status(&services);
-        let around: Vec<String> = services
+        let mut around: Vec<String> = services
             .iter()
             .filter_map(|service| Some(service.around.as_ref()?.told(&service.service)))
             .flatten()
             .collect();
         let layout = context.console.layout();
         if layout.is_for_people() && !layout.wide && layout.columns.is_none() {
+            for service in &mut services {
+                service.transient = outage::left(context, service).await;
+                // What stands on the screen needs no note.
+                let shown = screen::hog(service).and(service.around.as_ref());
+                let shown = shown.and_then(|around| around.starved(Some(&service.service)));
+                around.retain(|told| Some(told) != shown.as_ref());
+            }
+            let layout = context.console.layout();
             let database = context.store.target().database.value.as_str();
             let screens: Vec<String> =
                 services.iter().map(|service| screen(service, database, layout)).collect();
@@ -128,7 +137,6 @@ fn work_table(service: &Vitals, table: WorkTable) -> Vec<Cell> {
     let states = service.table(table).unwrap_or_default();
     let survey = service.streams.as_ref().and_then(|streams| streams.surveys.get(&table));
     let rows = |state: WorkState| Cell::from(service.rows(table, state));
-    let oldest: Option<Instant> = states.iter().map(|counted| counted.oldest).min();
     // No era has a coalesce group or a blocking rule in every table; null says that there is none.
     let coalescing = if table == WorkTable::Outbox { rows(WorkState::Coalescing) } else { Cell::None };
     let blocked = survey.filter(|_| table != WorkTable::Inbox).map(|survey| survey.blocked);
@@ -140,11 +148,11 @@ fn work_table(service: &Vitals, table: WorkTable) -> Vec<Cell> {
         rows(WorkState::Scheduled),
         rows(WorkState::Parked),
         coalescing,
-        states.iter().map(|counted| counted.failed).sum::<i64>().into(),
+        states.failed.into(),
         service.poison(table).into(),
         blocked.into(),
         survey.map(|survey| survey.stalled).into(),
-        oldest.into(),
+        states.oldest.into(),
         service.oldest_waiting(table).into(),
     ]
 }

@@ -3,13 +3,14 @@
 
 use super::check::{Finding, How, Once, Round, everything};
 use super::needs::unknown;
+use super::overview::Transient;
 use crate::domain::diagnosis::{Cause, Circumstances, Survey, cause};
 use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::service::dead_letter_totals::DeadLetterTotals;
-use crate::store::service::overview::{StateCount, States};
+use crate::store::service::overview::{States, WorkCounts};
 use crate::store::service::streams::{Blocked, Surveyed};
 use crate::store::{Decoded, ReadTx, Store};
 
@@ -29,6 +30,8 @@ pub(super) struct Vitals {
     pub streams: Option<Surveyed>,
     /// The dead letters; `None` also where the service keeps none.
     pub dead_letters: Option<DeadLetterTotals>,
+    /// Those of them whose error is transient, where they were judged one by one.
+    pub transient: Option<Transient>,
     /// What parts of these, and of what was asked besides, ran into.
     pub troubles: Vec<Error>,
 }
@@ -61,7 +64,8 @@ impl Vitals {
             return Err(troubles.swap_remove(0));
         }
         let Round { service, now, findings, .. } = round;
-        let mut vitals = Self { service, now, findings, states, around, streams, dead_letters, troubles };
+        let mut vitals =
+            Self { service, now, findings, states, around, streams, dead_letters, transient: None, troubles };
         vitals.say_what_the_oldest_wait_for();
         Ok(vitals)
     }
@@ -106,26 +110,23 @@ impl Vitals {
     }
 
     /// The rows of a table, by state; `None` where they could not be read.
-    pub fn table(&self, table: WorkTable) -> Option<&[StateCount]> {
-        let states = self.states.as_ref()?.iter().find(|(of, _)| *of == table);
-        Some(states.map_or(&[], |(_, states)| states.as_slice()))
+    pub fn table(&self, table: WorkTable) -> Option<WorkCounts> {
+        self.states.as_ref()?.get(&table).copied()
     }
 
     /// How many rows of a table are in a state.
     pub fn rows(&self, table: WorkTable, state: WorkState) -> Option<i64> {
-        let states = self.table(table)?.iter().filter(|counted| counted.state == state);
-        Some(states.map(|counted| counted.rows).sum())
+        Some(self.table(table)?.rows(state))
     }
 
     /// How many rows of a table fail again and again.
     pub fn poison(&self, table: WorkTable) -> Option<i64> {
-        Some(self.table(table)?.iter().map(|counted| counted.poison).sum())
+        Some(self.table(table)?.poison)
     }
 
     /// When the oldest row of a table was stored that could run.
     pub fn oldest_waiting(&self, table: WorkTable) -> Option<Instant> {
-        let mut states = self.table(table)?.iter();
-        states.find(|counted| counted.state == WorkState::Waiting).map(|counted| counted.oldest)
+        self.table(table)?.oldest_waiting
     }
 
     /// The streams of all tables that wait or are stuck.

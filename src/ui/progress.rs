@@ -21,12 +21,7 @@ impl Progress {
     /// `what`: as a phrase, "looking at the items". `total`: how much there is to do, where that is known.
     pub(super) fn new(what: &str, total: Option<u64>, is_shown: bool) -> Self {
         let bar = ProgressBar::with_draw_target(total, ProgressDrawTarget::hidden());
-        let template = match total {
-            Some(_) => "{prefix}: {human_pos} of {human_len}{pace}{msg}",
-            None => "{prefix}: {human_pos}{pace}{msg}",
-        };
-        let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
-        bar.set_style(style.with_key("pace", pace));
+        bar.set_style(style(total.is_some()));
         bar.set_prefix(what.to_owned());
         let shown = bar.clone();
         let begins = is_shown.then(|| {
@@ -44,6 +39,13 @@ impl Progress {
         self.bar.clone()
     }
 
+    /// Begins to count anew, now that it is known how much there is to do.
+    pub fn begin(&self, total: u64) {
+        self.bar.set_length(total);
+        self.bar.set_style(style(true));
+        self.bar.reset();
+    }
+
     /// So much is done by now.
     pub fn set(&self, done: u64) {
         self.bar.set_position(done);
@@ -58,6 +60,15 @@ impl Progress {
     pub fn say(&self, text: &str) {
         self.bar.set_message(format!(", {text}"));
     }
+}
+
+fn style(has_total: bool) -> ProgressStyle {
+    let template = match has_total {
+        true => "{prefix}: {human_pos} of {human_len}{pace}{msg}",
+        false => "{prefix}: {human_pos}{pace}{msg}",
+    };
+    let style = ProgressStyle::with_template(template).unwrap_or_else(|_| ProgressStyle::default_bar());
+    style.with_key("pace", pace)
 }
 
 /// The rate and, where the end is known, the time that is left; nothing before there is anything to go by.

@@ -452,3 +452,48 @@ async fn a_role_that_may_not_see_the_record_can_still_read(db: TestDatabase) {
     assert_eq!(list.run().expect_status(0).stdout.trim(), id.to_string());
     Whizbang::new(&db).args(["audit", "list"]).env("WHIZBANG_DATABASE_URL", &url).run().expect_status(9);
 }
+
+#[tokio::test]
+async fn changed_columns_are_redacted_by_the_configured_keys() {
+    let db = TestDatabase::new(Era::C).await;
+    let id = db.insert(Row::outbox().column("scheduled_for", "2077-01-01T12:00:00Z")).await;
+    let run = |line: String| {
+        let program = Whizbang::new(&db).config("[redact]\nkeys = ['scheduled_for']");
+        program.args(line.split(' ')).run().expect_status(0)
+    };
+    run(format!("park {id} --reason test --yes"));
+    let item =
+        |flag: &str| run(format!("audit show {id} -o json{flag}")).json()["data"][0]["items"][0].clone();
+    let shown = item("");
+    assert_eq!(shown["changes"], json!(["scheduled_for: [redacted] → [redacted]"]));
+    assert_eq!(shown["before"]["scheduled_for"], "[redacted]");
+    assert!(item(" --raw")["changes"].to_string().contains("2077-01-01"));
+}
+
+#[tokio::test]
+async fn a_report_says_when_it_leaves_messages_of_the_operation_out() {
+    let db = TestDatabase::new(Era::C).await;
+    for count in [50, 51] {
+        let mut promote = "promote --report --generation g --reason test --yes".to_owned();
+        for _ in 0..count {
+            promote.push_str(&format!(" {}", db.insert(Row::outbox()).await));
+        }
+        let output = Whizbang::new(&db).args(promote.split(' ')).run().expect_status(0);
+        assert_eq!(output.stdout.matches("- message: ").count(), 50);
+        assert_eq!(output.stderr.contains("only 50 messages"), count > 50, "{}", output.stderr);
+    }
+}
+
+#[tokio::test]
+async fn a_long_verification_shows_how_much_there_is_to_do() {
+    let db = TestDatabase::new(Era::C).await;
+    let id = db.insert(Row::outbox()).await.to_string();
+    Whizbang::new(&db).args(["park", &id, "--reason", "test", "--yes"]).run().expect_status(0);
+    let mut other = db.connect().await;
+    sqlx::raw_sql("BEGIN; LOCK whizbang_operator.items").execute(&mut other).await.unwrap();
+    let verify = Whizbang::new(&db).env("TERM", "xterm").args(["audit", "verify", "--lock-timeout", "1m"]);
+    let mut terminal = verify.spawn_on_terminal();
+    terminal.expect("verifying records: 0 of ");
+    drop(other);
+    terminal.finish().expect_status(0);
+}

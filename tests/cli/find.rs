@@ -211,3 +211,20 @@ async fn a_text_is_found_behind_many_rows_that_lack_it() {
     let rows: i64 = outbox.map(|one| one["rows"].as_i64().unwrap()).sum();
     assert_eq!(rows, 3001);
 }
+
+#[tokio::test]
+async fn the_message_of_a_tenant_that_fails_most_comes_with_its_remedy() {
+    for row in [Row::outbox, Row::inbox] {
+        let db = TestDatabase::new(Era::C).await;
+        db.insert(Row::live_instance()).await;
+        let of_tenant = || row().stream(Uuid::now_v7()).scope(json!({"t": "zeta"})).scheduled_in("4m");
+        let worst = db.insert(of_tenant().failed("402 card declined").attempts(9).at("-1h")).await;
+        for _ in 0..4 {
+            db.insert(of_tenant().failed("timeout").attempts(1)).await;
+        }
+        let rows = found(&db, &["zeta"]);
+        let mut next = rows[0]["next"].as_array().unwrap().iter().filter_map(Value::as_str);
+        let command = next.find(|line| line.starts_with("whizbang ")).unwrap();
+        assert!(command.starts_with(&format!("whizbang promote {worst}")), "{rows:?}");
+    }
+}

@@ -481,3 +481,34 @@ async fn an_operation_at_which_nobody_works_is_to_be_gone_on_with() {
     let screen = Whizbang::new(&db).args(["overview"]).run().expect_status(0).stdout;
     assert!(!screen.contains("interrupted"), "{screen}");
 }
+
+#[tokio::test]
+async fn the_replay_after_an_outage_goes_by_the_error_and_is_not_offered_for_what_it_skips() {
+    let db = TestDatabase::new(Era::C).await;
+    let run = |line: &str| Whizbang::new(&db).args(line.split(' ')).run().stdout;
+    let died = |error: &str| DeadLetter::alone().reason(5).error(error).column("recovery_attempts", 9);
+    let timeout = "System.TimeoutException: The operation has timed out.";
+    db.insert(died(timeout)).await;
+    db.insert(died("402 card declined")).await;
+    let skipped = db.insert(died(timeout).column("envelope", json!({}))).await;
+    let replay = "replay --verdict retry --status undecided";
+    assert!(run("overview").contains(replay));
+    let done = run(&format!("{replay} --reason test --yes"));
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1, "{done}");
+    let (screen, why) = (run("overview"), format!("dlq show {skipped}"));
+    assert!(!screen.contains(replay) && screen.contains(&why), "{screen}");
+    assert!(run(&why).contains("refused"));
+}
+
+#[tokio::test]
+async fn a_starving_inbox_is_to_be_seen_to_now_and_check_agrees() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(Row::live_instance()).await;
+    let hog = db.insert(Row::inbox().column("stream_id", Value::Null).at("-9m")).await;
+    db.execute("UPDATE wh_inbox SET priority = 50; UPDATE wh_inbox_state SET priority = 50").await;
+    let output = Whizbang::new(&db).args(["overview"]).run().expect_status(0);
+    assert!(output.stdout.contains("ACT NOW\n  the inbox is stuck"), "{}", output.stdout);
+    assert!(output.stdout.contains(&format!("promote {hog}")) && !output.stderr.contains("promote"));
+    let check = Whizbang::new(&db).args(["check", "oldest"]).run().expect_status(1);
+    assert!(check.stdout.contains("oldest waiting inbox row"), "{}", check.stdout);
+}

@@ -1,21 +1,26 @@
 //! What an operation changed in a row: the image from before against what was recorded as its state
 //! afterwards. Knows which columns the words of a record stand for; knows no operation.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::instant::Instant;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::time_input::parse_time;
 
-/// The changed columns as `name: before → after`, in the order of the record.
-pub fn changes(before: Option<&Value>, after: Option<&Value>) -> Vec<String> {
+/// The changed columns as `name: before → after`, in the order of the record. They are compared as they are stored and
+/// written as `shown` leaves them, so that a secret that changed is named without its values.
+pub fn changes(
+    before: Option<&Value>,
+    after: Option<&Value>,
+    shown: impl Fn(&Value) -> Value,
+) -> Vec<String> {
     let (Some(before), Some(Value::Object(after))) = (before, after) else { return Vec::new() };
     let mut changes = Vec::new();
     for (name, new) in after {
         let Some(old) = column(before, name) else { continue };
-        let (old, new) = (plain(&old), plain(new));
-        if old != new {
+        if plain(&old) != plain(new) {
+            let [old, new] = [&old, new].map(|value| plain(&shown(&json!({name: value}))[name]));
             changes.push(format!("{name}: {old} → {new}"));
         }
     }
@@ -50,9 +55,11 @@ fn plain(value: &Value) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
+
+    fn changes(before: Option<&Value>, after: Option<&Value>) -> Vec<String> {
+        super::changes(before, after, Value::clone)
+    }
 
     #[test]
     fn words_of_a_record_are_compared_with_their_columns() {

@@ -9,11 +9,11 @@ use uuid::Uuid;
 use super::changes::changes;
 use crate::changes::second_person;
 use crate::commands::looks::{self, LookFlags, Seen};
+use crate::commands::payload::Payload;
 use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::order::TimeOrder;
 use crate::domain::printed::command;
-use crate::domain::redact::Redactor;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, status_of_shown};
@@ -72,6 +72,7 @@ impl Show {
             print_message_ids(context, &shown)?;
             return Ok(warn_of_unknown(context, ExitStatus::Ok, !shown.is_empty(), &unknown));
         }
+        let payload = Payload::new(context, self.raw)?;
         if self.raw {
             Self::seen(&shown).record(context, &self.look.why(&context.settings)).await;
         }
@@ -99,7 +100,7 @@ impl Show {
                     let (id, images) = (operation.operation_id, pruned.images);
                     more.push(format!("{id}: the rows of {images} items before and after were {pruned}"));
                 }
-                self.cells(operation, items, pruned)
+                Self::cells(operation, items, pruned, &payload)
             })
             .collect();
         let any_known = !rows.is_empty();
@@ -159,8 +160,8 @@ impl Show {
             .sum()
     }
 
-    fn cells(&self, operation: Operation, items: Vec<Item>, pruned: Option<Pruned>) -> Vec<Cell> {
-        let rows = items.into_iter().map(|item| self.item(item)).collect();
+    fn cells(operation: Operation, items: Vec<Item>, pruned: Option<Pruned>, payload: &Payload) -> Vec<Cell> {
+        let rows = items.into_iter().map(|item| Self::item(item, payload)).collect();
         vec![
             operation.operation_id.into(),
             operation.action.into(),
@@ -193,13 +194,10 @@ impl Show {
         ]
     }
 
-    fn item(&self, mut item: Item) -> Vec<Cell> {
-        let changes = changes(item.before.as_ref(), item.after.as_ref());
-        if !self.raw {
-            let redactor = Redactor::default();
-            for image in [&mut item.before, &mut item.after].into_iter().flatten() {
-                redactor.redact(image);
-            }
+    fn item(mut item: Item, payload: &Payload) -> Vec<Cell> {
+        let changes = changes(item.before.as_ref(), item.after.as_ref(), |column| payload.shown(column));
+        for image in [&mut item.before, &mut item.after].into_iter().flatten() {
+            *image = payload.shown(image);
         }
         vec![
             item.named.into(),

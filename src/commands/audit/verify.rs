@@ -75,6 +75,8 @@ async fn verify(store: &mut Store, whole: &mut Whole, progress: &Progress) -> Re
             problem: "the row that says where the record ends is gone".to_owned(),
         }));
     };
+    progress.begin(head.sequence.unsigned_abs());
+    progress.say("step 1 of 2");
     let mut chain = Chain::default();
     let mut broken = None;
     while broken.is_none() {
@@ -91,11 +93,14 @@ async fn verify(store: &mut Store, whole: &mut Whole, progress: &Progress) -> Re
     }
     // What is pruned is proved by records that come later, so the chain is followed first.
     let right = broken.is_some().then_some(chain.sequence());
+    progress.begin(chain.sequence().unsigned_abs());
+    progress.say("step 2 of 2");
     for first in (1..=chain.sequence()).step_by(CHUNK as usize) {
         let range = (first, chain.sequence().min(first + CHUNK - 1));
         if let Some(found) = store.read_bare(async |tx| audit::difference(tx, range, right).await).await? {
             return Ok(Some(broken_content(found)));
         }
+        progress.set(range.1.unsigned_abs());
     }
     if broken.is_some() {
         return Ok(broken);

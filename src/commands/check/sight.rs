@@ -136,8 +136,7 @@ impl Sight {
     }
 
     async fn survey(&mut self, tx: &mut ReadTx<'_>) -> Result<Surveyed> {
-        let hidden =
-            self.states(tx).await?.iter().filter(|(_, states)| states.iter().any(|one| one.hidden > 0));
+        let hidden = self.states(tx).await?.iter().filter(|(_, counts)| counts.hidden > 0);
         let hidden_in = Some(hidden.map(|(table, _)| *table).collect());
         let (limit, count_followers) = (self.how.streams, self.how.followers);
         let filter = BlockedFilter { hidden_in, count_followers, ..BlockedFilter::default() };

@@ -24,6 +24,8 @@ pub struct Group {
     hits: Vec<Hit>,
     /// How many stand how.
     standings: BTreeMap<&'static str, usize>,
+    /// Of its messages that fail, the one that was tried most often, after the number of its tries.
+    worst: Option<(i32, Uuid)>,
     /// What a replay would do with each dead letter, where that was judged.
     replays: Vec<Outlook>,
     /// What is in the way of the messages, and what frees them.
@@ -68,14 +70,20 @@ pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Resul
             groups.len() - 1
         });
         let group = &mut groups[index].1;
-        let standing = standings.get(&hit.id).copied().unwrap_or("stored");
+        let (standing, tries) = standings.get(&hit.id).copied().unwrap_or(("stored", None));
+        group.worst = group.worst.max(tries.map(|tries| (tries, hit.id)));
         *group.standings.entry(standing).or_default() += 1;
         group.hits.push(hit);
     }
     Ok(groups.into_iter().map(|(_, group)| group).collect())
 }
 
-async fn standings(tx: &mut ReadTx<'_>, place: Place, hits: &[Hit]) -> Result<BTreeMap<Uuid, &'static str>> {
+/// How each stands and, of a message that fails, how often it was tried.
+async fn standings(
+    tx: &mut ReadTx<'_>,
+    place: Place,
+    hits: &[Hit],
+) -> Result<BTreeMap<Uuid, (&'static str, Option<i32>)>> {
     let ids: Vec<Uuid> = hits.iter().map(|hit| hit.id).collect();
     if ids.is_empty() || place == Place::Events {
         return Ok(BTreeMap::new());
@@ -84,14 +92,19 @@ async fn standings(tx: &mut ReadTx<'_>, place: Place, hits: &[Hit]) -> Result<BT
         let recovery = tx.capabilities().recovery();
         let named = dead_letters::named(tx, &ids).await?;
         let letters = named.into_values().flat_map(|named| named.found).map(|found| found.letter);
-        return Ok(letters.map(|letter| (letter.dead_letter_id, letter.next(recovery).shown())).collect());
+        return Ok(letters
+            .map(|letter| (letter.dead_letter_id, (letter.next(recovery).shown(), None)))
+            .collect());
     }
     let now = tx.now();
     let rows = work_rows::by_id(tx, &ids).await?.into_iter();
     let of_place = rows.filter(|(key, _)| place.table() == Some(key.table));
     Ok(of_place
         .filter_map(|(key, row)| match row {
-            Decoded::Read(row) => Some((key.message_id, row.state(now).name())),
+            Decoded::Read(row) => {
+                let fails = row.processed_at.is_none() && (row.status.is_failed() || row.tries() > 1);
+                Some((key.message_id, (row.state(now).name(), fails.then(|| row.tries()))))
+            }
             Decoded::Unreadable(_) => None,
         })
         .collect())
@@ -103,6 +116,7 @@ impl Group {
             what,
             hits: Vec::new(),
             standings: BTreeMap::new(),
+            worst: None,
             replays: Vec::new(),
             advice: Vec::new(),
             holds_up_others: false,
@@ -131,6 +145,12 @@ impl Group {
     /// The streams in which its messages wait.
     pub fn streams(&self) -> impl Iterator<Item = Uuid> {
         self.hits.iter().filter(|_| self.table().is_some()).filter_map(|hit| hit.stream_id)
+    }
+
+    /// Of its messages that fail, the one that was tried most often.
+    pub fn failing(&self) -> Option<&Hit> {
+        let (_, id) = self.worst?;
+        self.hits.iter().find(|hit| hit.id == id)
     }
 
     /// Takes what is in the way of its messages, with the commands that free them; and whether others wait behind it.
@@ -171,6 +191,7 @@ impl Group {
         if !same {
             return Some(other);
         }
+        self.worst = self.worst.max(other.worst);
         self.hits.extend(other.hits);
         for (standing, count) in other.standings {
             *self.standings.entry(standing).or_default() += count;
@@ -251,7 +272,7 @@ impl Group {
             What::Rows(place, inside) => (*place, inside),
         };
         let Some(newest) = self.hits.first() else { return Vec::new() };
-        let id = newest.id;
+        let id = self.failing().unwrap_or(newest).id;
         if !self.advice.is_empty() {
             return self.advice.clone();
         }

@@ -53,12 +53,26 @@ pub async fn tell(context: &mut Context<'_>, service: &str, groups: &mut [Group]
         }
         Ok(told)
     };
+    let mut explained = BTreeSet::new();
     for (stream, table, others, advice) in context.store.read_of(service, read).await? {
+        explained.insert((Some(stream), table));
         let of_stream = |group: &Group| group.streams().any(|one| one == stream);
         let same = groups.iter().position(|group| group.table() == Some(table) && of_stream(group));
         if let Some(group) = same.or_else(|| groups.iter().position(of_stream)) {
             groups[group].take_advice(advice, others);
         }
+    }
+    // A message may fail for ever in a stream that does not count as stuck.
+    let failing = groups.iter_mut().filter_map(|group| {
+        let (hit, table) = (group.failing()?, group.table()?);
+        explained.insert((hit.stream_id, table)).then_some((hit.id, table, group))
+    });
+    for (id, table, group) in failing.take(EXPLAINED) {
+        let read = async |tx: &mut ReadTx<'_>| {
+            tx.limit(IN_TIME).await?;
+            blocked_one::advice(tx, id, table, settings).await
+        };
+        group.take_advice(context.store.read_of(service, read).await?, false);
     }
     Ok(())
 }

@@ -8,6 +8,7 @@ use crate::commands::looks::Seen;
 use crate::commands::other_ids;
 use crate::commands::payload::{Payload, PayloadFlags};
 use crate::context::Context;
+use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
 use crate::domain::trace::{Entry, MessageTrace};
 use crate::domain::work_row::WorkRow;
@@ -19,7 +20,7 @@ use crate::store::service::streams;
 use crate::view::{Cell, Column, Kind, Rows, Shape, Summary};
 
 /// Most messages of one operation that are shown.
-const OF_OPERATION: i64 = 50;
+const OF_OPERATION: usize = 50;
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
@@ -164,13 +165,23 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
 /// # Errors
 /// What the store runs into.
 pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
-    let found =
-        context.store.read_each(async |tx| messages::of_operation(tx, id, OF_OPERATION).await).await?;
+    let found = context
+        .store
+        .read_each(async |tx| messages::of_operation(tx, id, OF_OPERATION as i64 + 1).await)
+        .await?;
     let mut messages: Vec<Uuid> = Vec::new();
     for message in found.into_iter().flatten() {
         if !messages.contains(&message) {
             messages.push(message);
         }
+    }
+    if messages.len() > OF_OPERATION {
+        messages.truncate(OF_OPERATION);
+        context.console.warn(&format!(
+            "only {OF_OPERATION} messages of the operation are shown; to report all that it changed: {} | {}",
+            command!("audit show {id} --message-ids").line(),
+            command!("message report -").line()
+        ));
     }
     Ok(messages)
 }

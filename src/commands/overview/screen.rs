@@ -2,13 +2,14 @@
 
 use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
+use uuid::Uuid;
 
+use super::outage::offer;
 use crate::commands::check::Finding;
 use crate::commands::needs::{needs, not_there, unknown};
 use crate::commands::vitals::Vitals;
 use crate::domain::check::State;
 use crate::domain::duration::coarse;
-use crate::domain::failure_reason::FailureReason;
 use crate::domain::printed::{Command, command};
 use crate::domain::tables::WorkTable;
 use crate::domain::text::{escape_terminal, truncate_width};
@@ -52,7 +53,7 @@ pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Lay
         let (style, text) = (style(need.finding.state), need.text.to_owned());
         [Line { style, text, command: Some(need.command) }].into_iter().chain(besides)
     });
-    screen.section(URGENT, "ACT NOW", now.collect());
+    screen.section(URGENT, "ACT NOW", starved(service).into_iter().chain(now).collect());
     screen.section(SOON, "NOT KNOWN", unseen(unknown(&service.findings)));
     screen.section(CALM, "ACKNOWLEDGED", acknowledged(service, layout));
     screen.section(CALM, "CONTINUES BY ITSELF", by_itself(service, layout));
@@ -64,22 +65,20 @@ pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Lay
 
 /// Dead letters that another try can help, once what they needed is back.
 fn outage(service: &Vitals) -> Option<Line> {
-    let totals = service.dead_letters.as_ref()?;
-    let counts = FailureReason::OF_OUTAGES.map(|reason| (reason, totals.undecided_of(reason)));
-    let text = match counts.iter().map(|(_, count)| count).sum() {
-        0 => return None,
-        1 => "1 dead letter died of an outage: put it back when that is over".to_owned(),
-        count => {
-            let back: i64 =
-                FailureReason::OF_OUTAGES.map(|reason| totals.coming_back_of(reason)).iter().sum();
-            let told = if back > 0 { format!(" ({back} go back by themselves)") } else { String::new() };
-            format!("{count} dead letters died of an outage{told}: put them back when that is over")
-        }
-    };
-    let reasons = counts.iter().filter(|(_, count)| *count > 0).map(|(reason, _)| reason.to_string());
-    let reasons = reasons.collect::<Vec<_>>().join(",");
-    let replay = command!("replay --failure-reason {reasons} --status undecided --follow");
-    Some(Line { style: SOON, text, command: Some(replay.of(service.service.as_str())) })
+    let (text, command) = offer(service)?;
+    Some(Line { style: SOON, text, command: Some(command.of(service.service.as_str())) })
+}
+
+/// The message that keeps the whole inbox waiting, once `check` too says that messages have waited too long.
+pub(super) fn hog(service: &Vitals) -> Option<Uuid> {
+    let hog = *service.around.as_ref()?.hogs.first()?;
+    needs(&service.findings).iter().any(|need| need.finding.name == "oldest").then_some(hog)
+}
+
+fn starved(service: &Vitals) -> Option<Line> {
+    let promote = command!("promote {} --table inbox", hog(service)?);
+    let text = "the inbox is stuck behind a message without a stream: move it out of the way".to_owned();
+    Some(Line { style: URGENT, text, command: Some(promote.of(service.service.as_str())) })
 }
 
 fn instances(service: &Vitals, layout: &Layout) -> String {

@@ -141,7 +141,8 @@ async fn look(
     Ok(Found { service, resolved, lanes, gaps, known })
 }
 
-/// Why messages of a stream wait in this table, and what would free them, a line each; nothing where none is in the way.
+/// Why messages of a stream wait in this table, and what would free them, a line each; nothing where none is in the way. A
+/// message that is named by its own id is explained also where it holds up no other.
 ///
 /// # Errors
 /// What the database runs into.
@@ -155,7 +156,8 @@ pub async fn advice(
     let search = Search { scan_limit: SCAN_LIMIT, asked: false };
     let found = look(tx, id, search, &[table], (&judging, true)).await?;
     let in_the_way = |lane: &Diagnosed| matches!(lane.standing, Standing::Blocked | Standing::Stalled);
-    let lanes = found.lanes.iter().map(|(lane, _)| lane).filter(|lane| in_the_way(lane));
+    let lanes =
+        found.lanes.iter().map(|(lane, _)| lane).filter(|lane| in_the_way(lane) || is_about(lane, id));
     Ok(lanes
         .flat_map(|lane| {
             let remedies = useful(lane).into_iter();

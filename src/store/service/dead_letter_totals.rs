@@ -118,11 +118,6 @@ impl DeadLetterTotals {
         self.sum(|alike| is_undecided(alike.next) && alike.reason == reason)
     }
 
-    /// Those that died for this reason and that the service puts back by itself.
-    pub fn coming_back_of(&self, reason: FailureReason) -> i64 {
-        self.sum(|alike| alike.comes_back && alike.reason == reason)
-    }
-
     /// Those of them that the service puts back by itself, and when it comes to the next.
     pub fn coming_back(&self) -> (i64, Option<Instant>) {
         let due = self.alike.iter().filter(|alike| alike.comes_back).filter_map(|alike| match alike.next {
@@ -163,7 +158,7 @@ pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
 }
 
 /// The same condition as in `dead_letters/passing.sql`.
-fn is_undecided(next: Next) -> bool {
+pub fn is_undecided(next: Next) -> bool {
     !matches!(next, Next::Held | Next::GivenUp | Next::InQueue | Next::Done)
 }
 

@@ -1,7 +1,8 @@
-//! The work rows in numbers: each table by the state of its rows.
+//! Counts the rows of each work table by state.
 
-use sqlx::postgres::PgRow;
-use sqlx::{FromRow, Row};
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
 
 use super::filters::{on_inbox, sql};
 use crate::domain::instant::Instant;
@@ -11,71 +12,63 @@ use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
 
-/// Unprocessed rows of one table that are in one state.
-#[derive(Clone, Copy, Debug)]
-pub struct StateCount {
-    /// The state.
-    pub state: WorkState,
-    /// How many.
-    pub rows: i64,
-    /// How many of them have the Failed bit.
+/// The unprocessed rows of one work table, in numbers.
+#[derive(Clone, Copy, Debug, Default, FromRow)]
+pub struct WorkCounts {
+    total: i64,
+    coalescing: i64,
+    leased: i64,
+    /// Rows that wait for a later time: parked, retrying or scheduled.
+    delayed: i64,
+    parked: i64,
+    retrying: i64,
+    /// Rows of any state with the Failed bit.
     pub failed: i64,
-    /// How many of them are poison candidates.
+    /// Poison candidates of any state.
     pub poison: i64,
-    /// How many of them no index finds although they may need somebody: held without an end of the lease, or late to be grouped.
+    /// Rows that may need a person although no index finds them: their lease has no end, or they are late to be grouped.
     pub hidden: i64,
-    /// When the oldest was stored.
-    pub oldest: Instant,
+    pub oldest: Option<Instant>,
+    pub oldest_waiting: Option<Instant>,
 }
 
-impl FromRow<'_, PgRow> for StateCount {
-    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        Ok(Self {
-            state: state(row.try_get("state")?),
-            rows: row.try_get("rows")?,
-            failed: row.try_get("failed")?,
-            poison: row.try_get("poison")?,
-            hidden: row.try_get("hidden")?,
-            oldest: row.try_get("oldest")?,
-        })
+impl WorkCounts {
+    pub fn rows(&self, state: WorkState) -> i64 {
+        match state {
+            WorkState::Done => 0,
+            WorkState::Coalescing => self.coalescing,
+            WorkState::Leased => self.leased,
+            WorkState::Parked => self.parked,
+            WorkState::Retrying => self.retrying,
+            WorkState::Scheduled => self.delayed - self.parked - self.retrying,
+            WorkState::Waiting => self.total - self.coalescing - self.leased - self.delayed,
+        }
     }
 }
 
-/// The unprocessed rows of each work table, by state.
-pub type States = Vec<(WorkTable, Vec<StateCount>)>;
+pub type States = BTreeMap<WorkTable, WorkCounts>;
 
-/// Counts the unprocessed rows of every work table by state; states without rows are left out.
-///
-/// # Errors
-/// What the database runs into.
 pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
     const DOING: &str = "count the work rows";
     let counted = tx.batch(DOING, ask(tx, min_attempts)).await?;
-    WorkTable::ALL.into_iter().zip(&counted).map(|(table, rows)| Ok((table, read(DOING, rows)?))).collect()
+    let tables = WorkTable::ALL.into_iter().zip(&counted);
+    tables.map(|(table, rows)| Ok((table, read(DOING, rows)?.pop().unwrap_or_default()))).collect()
 }
 
-/// The questions of [`states`].
+/// The statements of [`states`].
 pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Inline; 3] {
     let split = tx.capabilities().split_inbox();
     let count = |table: WorkTable| {
         let sql = match table {
-            WorkTable::Outbox => include_str!("../sql/overview/outbox.sql"),
-            WorkTable::Inbox => on_inbox!(split, sql!("overview/inbox.sql")),
-            WorkTable::Perspective => include_str!("../sql/overview/perspective.sql"),
+            WorkTable::Outbox => concat!(sql!("overview/rows_outbox.sql"), sql!("overview/counts.sql")),
+            WorkTable::Inbox => {
+                on_inbox!(split, sql!("overview/rows_inbox.sql"), sql!("overview/counts.sql"))
+            }
+            WorkTable::Perspective => {
+                concat!(sql!("overview/rows_perspective.sql"), sql!("overview/counts.sql"))
+            }
         };
         Inline::new(sql).int(min_attempts)
     };
     WorkTable::ALL.map(count)
-}
-
-/// The states as the statements number them, by the same rules as [`WorkRow::state`](crate::domain::work_row::WorkRow::state).
-const fn state(number: i32) -> WorkState {
-    match number {
-        1 => WorkState::Coalescing,
-        2 => WorkState::Leased,
-        4 => WorkState::Parked,
-        5 => WorkState::Retrying,
-        6 => WorkState::Scheduled,
-        _ => WorkState::Waiting,
-    }
 }

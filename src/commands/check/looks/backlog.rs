@@ -16,10 +16,7 @@ pub(in crate::commands::check) const LOOK: Look = Look {
 
 async fn look(tx: &mut ReadTx<'_>, sight: &mut Sight) -> Result<Seen> {
     let states = sight.states(tx).await?;
-    let of = |state: WorkState| -> i64 {
-        let counted = states.iter().flat_map(|(_, states)| states).filter(|counted| counted.state == state);
-        counted.map(|counted| counted.rows).sum()
-    };
+    let of = |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
     let (waiting, retrying, scheduled) =
         (of(WorkState::Waiting), of(WorkState::Retrying), of(WorkState::Scheduled));
     let message =

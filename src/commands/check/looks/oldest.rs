@@ -4,7 +4,6 @@ use super::{Look, Measure, Seen, Sight};
 use crate::domain::check::Value;
 use crate::domain::duration::{coarse, exact};
 use crate::domain::tables::WorkTable;
-use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::overview;
@@ -19,10 +18,7 @@ pub(in crate::commands::check) const LOOK: Look = Look {
 async fn look(tx: &mut ReadTx<'_>, sight: &mut Sight) -> Result<Seen> {
     let now = tx.now();
     let states = sight.states(tx).await?;
-    let waiting = states.iter().flat_map(|(table, states)| {
-        let waiting = states.iter().filter(|counted| counted.state == WorkState::Waiting);
-        waiting.map(|counted| (counted.oldest, *table))
-    });
+    let waiting = states.iter().filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
     let Some((since, table)) = waiting.min() else {
         return Ok(Seen::new([Value::Known(0.0)], "no row waits".to_owned(), COMMAND));
     };

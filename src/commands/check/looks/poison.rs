@@ -17,7 +17,7 @@ pub(in crate::commands::check) const LOOK: Look = Look {
 async fn look(tx: &mut ReadTx<'_>, sight: &mut Sight) -> Result<Seen> {
     let min_attempts = sight.how.min_attempts;
     let states = sight.states(tx).await?;
-    let count = states.iter().flat_map(|(_, states)| states).map(|counted| counted.poison).sum();
+    let count = states.values().map(|counts| counts.poison).sum();
     let candidates = counted(count, "poison candidate", "poison candidates");
     let message = format!("{candidates} with {min_attempts} attempts or more");
     let command = match min_attempts {

@@ -1,12 +1,13 @@
 -- needs: wh_dead_letters
 -- with: dead_letters/needs_you.sql
--- Dead letters counted by what $20 says. The keys keep their types until they are counted, for that is faster.
--- $20 what to group by  $21 bounds of the groups of age  $22 group by error texts as well  $23 their length
+-- Dead letters counted by what $20 says. There are only two keys, a number and a text, because each key slows the grouping down.
+-- $20 what to group by  $21 bounds of the groups of age  $22 group by error texts  $23 their length
 -- $24 only so many groups, those with the most first (null: all)
-SELECT coalesce(g.number::text, g.word, g.id::text) AS key, g.error, g.count, g.needs_you, g.oldest, g.newest,
+SELECT CASE WHEN NOT $22 THEN coalesce(g.number::text, g.word) END AS key, CASE WHEN $22 THEN g.word END AS error,
+       g.count, g.needs_you, g.oldest, g.newest,
        count(*) OVER () AS groups, (sum(g.count) OVER ())::bigint AS total
 FROM (
-    SELECT k.number, k.word, k.id, k.error,
+    SELECT k.number, k.word,
            count(*) AS count, count(*) FILTER (WHERE k.needs_you) AS needs_you,
            min(k.dead_lettered_at) AS oldest, max(k.dead_lettered_at) AS newest
     FROM (
@@ -20,12 +21,12 @@ FROM (
             CASE $20
                 WHEN 'type' THEN d.message_type
                 WHEN 'generation' THEN d.generation
-            END AS word,
-            CASE $20 WHEN 'stream' THEN d.stream_id END AS id,
-            CASE WHEN $22 THEN left(d.error_text, $23) END AS error
+                WHEN 'stream' THEN d.stream_id::text
+                WHEN 'error' THEN left(d.error_text, $23)
+            END AS word
         FROM letters AS d
     ) AS k
-    GROUP BY k.number, k.word, k.id, k.error
+    GROUP BY k.number, k.word
 ) AS g
 ORDER BY CASE WHEN $24::bigint IS NOT NULL THEN g.count END DESC
 LIMIT $24

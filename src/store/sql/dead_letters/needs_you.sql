@@ -6,7 +6,7 @@
 -- $19 how often the service tries for each failure reason, from 0 on; the last entry serves all others
 , letters AS NOT MATERIALIZED (
     SELECT d.*,
-           d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition NOT IN (2, 3)
+           d.recovered_at IS NULL AND d.recovery_status NOT BETWEEN 3 AND 4 AND d.operator_disposition NOT BETWEEN 2 AND 3
            AND (d.recovery_status <> 1 OR NOT $18)
            AND (d.recovery_status <> 0
                 OR d.source_table NOT IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')

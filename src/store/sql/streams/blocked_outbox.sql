@@ -48,8 +48,8 @@ WITH waiting AS MATERIALIZED (
 )
 SELECT tally.*, held_back.*, page.*,
        -- Once, for there may be many.
-       CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT DISTINCT coalesce(found.stream_id, found.message_id) FROM found LIMIT 1000) END AS stream_ids,
-       CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT DISTINCT coalesce(found.stream_id, found.message_id) FROM found WHERE found.stalled LIMIT 1000) END AS stuck_ids
+       CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT coalesce(found.stream_id, found.message_id) FROM found LIMIT 1000) END AS stream_ids,
+       CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT coalesce(found.stream_id, found.message_id) FROM found WHERE found.stalled LIMIT 1000) END AS stuck_ids
 FROM (
     SELECT count(*) AS lanes, count(*) FILTER (WHERE blocks) AS blocked, count(*) FILTER (WHERE stalled) AS stalled,
            count(*) AS streams, count(*) FILTER (WHERE stalled) AS stuck
