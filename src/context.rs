@@ -3,8 +3,8 @@
 use uuid::Uuid;
 
 use crate::domain::change::Actor;
-use crate::domain::instant::Instant;
 use crate::domain::printed::{Command, command};
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::globals::Globals;
 use crate::settings::{Env, PARENT_OPERATION, SchemaChoice, Settings};
@@ -94,7 +94,8 @@ impl Context<'_> {
             nix::unistd::gethostname().ok().and_then(|name| name.into_string().ok()).unwrap_or_default();
         let name = match &self.settings.actor {
             Some(actor)
-                if crate::domain::text::contains_control(&actor.value) || actor.value.trim().is_empty() =>
+                if crate::domain::tools::text::contains_control(&actor.value)
+                    || actor.value.trim().is_empty() =>
             {
                 return Err(Error::usage("the actor is empty or has control characters")
                     .hint("write the actor as one line of plain text"));

@@ -6,7 +6,7 @@ use clap::Args;
 
 use crate::domain::printed::Connection;
 use crate::domain::redact::command_line::redact_url;
-use crate::domain::time_input::parse_duration;
+use crate::domain::tools::time_input::parse_duration;
 use crate::settings::SettingsFlags;
 use crate::view::Format;
 

@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::printed::command;
 use crate::domain::signature::masked;
-use crate::domain::text::escape_terminal;
+use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, Result};
 use crate::store::record::bulk::{self, Ended};
 use crate::store::{Request, Settled};

@@ -2,8 +2,8 @@
 
 use uuid::Uuid;
 
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus};
 use crate::store::record::bulk::Operation;
 

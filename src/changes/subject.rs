@@ -2,7 +2,7 @@
 
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::signature::{ErrorSignature, normalized, signature};
-use crate::domain::text::{escape_terminal, first_line, truncate_width};
+use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::domain::work_row::WorkRow;
 
 /// How wide an error is told.

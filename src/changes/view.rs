@@ -15,7 +15,7 @@ use super::{Chosen, Subject, Verb};
 use crate::domain::change::{Action, ItemResult, Outcome, Planned};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::tables::table_name;
-use crate::domain::text::truncate_width;
+use crate::domain::tools::text::truncate_width;
 use crate::error::Result;
 use crate::store::record::bulk::{self, Kinds, Members, Span};
 use crate::store::{AuditedTx, ReadTx};

@@ -4,7 +4,7 @@ use clap::Args;
 
 use crate::commands::next_steps::{self, Step};
 use crate::context::Context;
-use crate::domain::cursor::{Cursor, Position};
+use crate::domain::tools::cursor::{Cursor, Position};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::store::service::capabilities::Capabilities;

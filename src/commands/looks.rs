@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use crate::context::Context;
 use crate::domain::change::Action;
-use crate::domain::text::escape_terminal;
+use crate::domain::tools::text::escape_terminal;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::settings::Settings;

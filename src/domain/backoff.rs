@@ -5,9 +5,9 @@
 
 use std::time::Duration;
 
-use super::duration::exact;
-use super::instant::Instant;
 use super::tables::WorkTable;
+use super::tools::duration::exact;
+use super::tools::instant::Instant;
 
 /// The first delay.
 const BASE_SECONDS: u64 = 30;

@@ -3,9 +3,9 @@
 use uuid::Uuid;
 
 use super::failure_reason::FailureReason;
-use super::instant::Instant;
 use super::status::{Disposition, RecoveryStatus};
 use super::tables::SourceTable;
+use super::tools::instant::Instant;
 
 /// A row of wh_dead_letters, without its body.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,7 +2,7 @@
 //!
 //! Knows the numbers and names; knows nothing of what to do about one (see `recovery_policy`).
 
-use super::numbered::{Names, numbered};
+use super::tools::numbered::{Names, numbered};
 
 /// A `failure_reason`. Numbers without a name (9, and whatever a newer service adds) are kept as they are.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

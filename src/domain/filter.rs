@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use uuid::Uuid;
 
-use super::bound::Bound;
 use super::failure_reason::FailureReason;
-use super::glob::Glob;
-use super::json_path::WhereClause;
 use super::judgement::{Judge, Judgement, Verdict};
 use super::signature::{ErrorSignature, signature};
 use super::status::RecoveryStatus;
 use super::tables::{SourceTable, WorkTable};
+use super::tools::bound::Bound;
+use super::tools::glob::Glob;
+use super::tools::json_path::WhereClause;
 
 /// Conditions on dead letters and on work rows. A row has to meet all of them. A condition with several values is met
 /// by any one of them, and a condition without values by every row.

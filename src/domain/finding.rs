@@ -4,7 +4,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::instant::Instant;
+use super::tools::instant::Instant;
 
 /// How a finding stands: the last check that could tell saw it, did not see it, or a person has settled it, and its details are
 /// the same still.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use uuid::Uuid;
 
-use super::instant::Instant;
+use super::tools::instant::Instant;
 
 /// A row in the line of its stream; of its stream and perspective for a projection.
 #[derive(Clone, Debug, PartialEq, Eq)]

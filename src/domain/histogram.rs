@@ -6,7 +6,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use super::instant::Instant;
+use super::tools::instant::Instant;
 
 /// Rows that share a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

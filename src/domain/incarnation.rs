@@ -4,9 +4,9 @@
 use uuid::Uuid;
 
 use super::dead_letter::{DeadLetter, Next, RecoveryRules};
-use super::instant::Instant;
 use super::recovery_policy::{SCAN_INTERVAL, next_step};
 use super::tables::SourceTable;
+use super::tools::instant::Instant;
 use crate::domain::printed::command;
 
 /// Everything about a dead letter but its body.
@@ -77,7 +77,7 @@ impl DeadLetter {
 
 /// What is worth knowing beside a list of dead letters that the service recovers by itself (facts §2, §6.1).
 pub fn scan_note(rules: RecoveryRules) -> String {
-    let every = super::duration::exact(SCAN_INTERVAL);
+    let every = super::tools::duration::exact(SCAN_INTERVAL);
     // Services that know campaigns take more at each scan that goes well.
     let most = match rules.sweep_keeps_held {
         true => "50 at first, up to 2000 while that goes well, 20 while it is busy",

@@ -18,7 +18,7 @@ use serde::{Serialize, Serializer};
 pub use self::case::{Breaker, Case};
 pub use self::configured::{ExceptionName, Pattern, Rule, StatusCondition};
 pub use self::rules::RULES;
-use super::glob::Glob;
+use super::tools::glob::Glob;
 
 /// What to do about an error.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum)]

@@ -7,9 +7,9 @@ use std::cmp::Reverse;
 use clap::ValueEnum;
 use uuid::Uuid;
 
-use super::cursor::Position;
-use super::ids::parse_uuid;
-use super::instant::Instant;
+use super::tools::cursor::Position;
+use super::tools::ids::parse_uuid;
+use super::tools::instant::Instant;
 
 /// Which way a list goes through time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
@@ -109,7 +109,7 @@ impl Position for (Instant, Uuid) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::cursor::Cursor;
+    use crate::domain::tools::cursor::Cursor;
 
     #[test]
     fn a_place_keeps_its_order_in_a_cursor() {

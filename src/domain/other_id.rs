@@ -2,9 +2,9 @@
 
 use uuid::Uuid;
 
-use super::instant::Instant;
 use super::printed::{Command, command};
 use super::tables::WorkTable;
+use super::tools::instant::Instant;
 
 /// What an id names besides dead letters.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use serde::{Serialize, Serializer};
 
-use super::duration::exact;
 use super::failure_reason::FailureReason;
+use super::tools::duration::exact;
 
 /// How often the service looks for due dead letters.
 pub const SCAN_INTERVAL: Duration = Duration::from_secs(600);

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use self::call::{Call, Probe};
 use super::invariant::RepairPolicy;
-use super::json_path::WhereClause;
+use super::tools::json_path::WhereClause;
 
 pub use self::row::{Row, Saga};
 

@@ -6,7 +6,7 @@
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::json_path::path_text;
+use super::tools::json_path::path_text;
 
 /// A text that is looked for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -133,7 +133,7 @@ impl Sought {
 }
 
 fn is_time(text: &str) -> bool {
-    text.len() >= "2026-12-22T22:00:00".len() && text.parse::<super::time_input::TypedTime>().is_ok()
+    text.len() >= "2026-12-22T22:00:00".len() && text.parse::<super::tools::time_input::TypedTime>().is_ok()
 }
 
 /// The path as `--where` takes it; `None` for what repeats what another place says.

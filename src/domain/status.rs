@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Serialize, Serializer};
 
-use super::numbered::{Names, numbered};
+use super::tools::numbered::{Names, numbered};
 
 /// The `status` bit field of a work row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::dead_letter::RecoveryRules;
 use super::incarnation::Incarnation;
-use super::instant::Instant;
+use super::tools::instant::Instant;
 use super::work_row::WorkRow;
 
 pub use timeline::Entry;

@@ -1,7 +1,7 @@
 //! A reason that lost its quotes: a shell gives its first word alone to `--reason`, and the others stand where ids do.
 
-use super::ids::parse_uuid;
 use super::printed::quote;
+use super::tools::ids::parse_uuid;
 use crate::error::Error;
 
 /// The error for `--reason customer called`, where `called` was taken for an id or a command: `is_wrong` tells whether a word

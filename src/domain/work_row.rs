@@ -4,9 +4,9 @@ use uuid::Uuid;
 
 use super::backoff::Counter;
 use super::failure_reason::FailureReason;
-use super::instant::Instant;
 use super::status::MessageStatus;
 use super::tables::WorkTable;
+use super::tools::instant::Instant;
 
 /// A row of a work table, without its body.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,14 +11,14 @@ use super::moment::bound;
 use super::named_value::NamedValue;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{Attempts, DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::glob::Glob;
-use crate::domain::ids::parse_uuid;
-use crate::domain::json_path::WhereClause;
 use crate::domain::judgement::{Judge, Verdict};
 use crate::domain::printed::quote;
 use crate::domain::signature::ErrorSignature;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::tools::glob::Glob;
+use crate::domain::tools::ids::parse_uuid;
+use crate::domain::tools::json_path::WhereClause;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
 

@@ -7,7 +7,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::domain::printed::{command, quote};
-use crate::domain::text::escape_terminal;
+use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::ids::{IdList, Malformed};
 use crate::input::records::unreadable;

@@ -5,9 +5,9 @@ use std::cell::OnceCell;
 
 use serde_json::{Value, json};
 
-use crate::domain::bound::Bound;
-use crate::domain::instant::Instant;
-use crate::domain::time_input::parse_coming_time;
+use crate::domain::tools::bound::Bound;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::time_input::parse_coming_time;
 use crate::error::{Error, Result};
 
 /// A time that may be given and has to come.

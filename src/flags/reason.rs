@@ -2,7 +2,7 @@
 
 use clap::Args;
 
-use crate::domain::text::contains_control;
+use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 
 // Flags of every change.

@@ -5,8 +5,8 @@ use std::error::Error as _;
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 
-use crate::domain::ids::MalformedId;
 use crate::domain::printed::{self, command, quote};
+use crate::domain::tools::ids::MalformedId;
 use crate::error::Error;
 
 /// What clap found wrong.

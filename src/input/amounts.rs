@@ -4,7 +4,7 @@
 
 use clap::ValueEnum;
 
-use crate::domain::amount::{Amount, InvalidAmount};
+use crate::domain::tools::amount::{Amount, InvalidAmount};
 
 /// What parts the whole from its fraction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

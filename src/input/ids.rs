@@ -13,7 +13,7 @@ use uuid::Uuid;
 use super::records::{Records, refuse, unreadable};
 use super::table::{Heading, same_name};
 use super::unicode::utf8;
-use crate::domain::ids::parse_uuid;
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 
 /// The fields and columns by which messages, dead letters, findings and operations are named. Of several the first one counts, as in `-o ids`.

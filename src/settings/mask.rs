@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::domain::text::escape_terminal;
+use crate::domain::tools::text::escape_terminal;
 
 /// What is shown in place of a password.
 pub(super) const MASK: &str = "***";

@@ -17,7 +17,7 @@ use super::server_options;
 use super::servers::{self, Host, Server, WantedServer};
 use super::tls::{self, RootCertificates, SslMode, Tls};
 use super::variables::PARENT_SERVER;
-use crate::domain::text::escape_terminal;
+use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, Result};
 
 /// Servers, a database and a login. `Display` is `user@host:port/database`, with the address behind it where one was given,

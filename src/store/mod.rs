@@ -6,8 +6,8 @@
 //!
 //! # Writing a statement
 //!
-//! Each statement is a file, `sql/<subject>/<query>.sql`. Its text is fixed: whatever somebody typed is a parameter. It is written
-//! for the newest schema of the service, and `sql/shapes/` gives it what an older schema has in the shape of the newest.
+//! Each statement is a file, `<room>/<subject>/<query>.sql`, in the room that sends it. Its text is fixed: whatever somebody typed is a parameter. It is written
+//! for the newest schema of the service, and `service/shapes/` gives it what an older schema has in the shape of the newest.
 //!
 //! A test prepares every statement on every schema that has what the statement needs. It reads that from the first lines of the file:
 //!
@@ -18,7 +18,7 @@
 //! | `-- with: FILE` | follows that file, which begins with `WITH`; this one then begins with a comma |
 //! | `-- also with: FILE` | the same, but it is also sent alone |
 //! | `-- around: FILE` | stands inside of that file |
-//! | `-- then: FILE` | that file follows, such as `rows/give.sql`, which changes the rows that this one has found |
+//! | `-- then: FILE` | that file follows, such as `service/writes/rows/give.sql`, which changes the rows that this one has found |
 //! | `-- where more is asked:` .. `-- end` | what stands between them is left out for a first page without filters |
 //!
 //! A column that some schemas lack is named without its table, inside of
@@ -28,6 +28,13 @@
 //! The tables of a service in trouble are large, and their statistics may be old. A statement that runs often must not read one of
 //! them from end to end: ask for a value by a subquery rather than by `EXISTS`, give both ends of a range rather than a limit, and
 //! write `OFFSET 0` where the planner would otherwise begin at the wrong end. `tests/store/plans.rs` holds the plans.
+
+/// The text of a statement, by its path below `src/store`.
+macro_rules! sql {
+    ($file:literal) => {
+        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/", $file))
+    };
+}
 
 pub mod postgres;
 pub mod record;

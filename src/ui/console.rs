@@ -10,7 +10,7 @@ use super::progress::Progress;
 use super::streams::Streams;
 use super::visible::Visible;
 use crate::domain::printed::command;
-use crate::domain::text::escape_terminal;
+use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
 use crate::view::{Kind, Layout, Page, Summary, Writer, wrap};
 

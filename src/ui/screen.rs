@@ -13,7 +13,7 @@ use crossterm::terminal::{
 use crossterm::{cursor, execute, queue};
 use futures_util::StreamExt;
 
-use crate::domain::text::{escape_terminal, truncate_width};
+use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 
 /// A line, and how it stands out.

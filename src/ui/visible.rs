@@ -2,7 +2,7 @@
 
 use std::io::{self, Write};
 
-use crate::domain::text::escape_lines;
+use crate::domain::tools::text::escape_lines;
 
 /// Standard output. On a terminal it makes visible what would steer that; a table has done so itself, csv, ids and
 /// scripts have not.

@@ -7,7 +7,7 @@ use serde_json::value::RawValue;
 use uuid::Uuid;
 
 use super::kind::Column;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 
 /// Rows inside a cell, with the columns they follow.
 #[derive(Clone, Debug)]

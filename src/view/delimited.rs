@@ -5,7 +5,7 @@ use std::io::{self, Write};
 use super::cell::Cell;
 use super::json;
 use super::kind::Column;
-use crate::domain::amount::Amount;
+use crate::domain::tools::amount::Amount;
 
 /// The heading line.
 pub fn heading(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
@@ -51,7 +51,7 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-    use crate::domain::instant::Instant;
+    use crate::domain::tools::instant::Instant;
 
     fn written(cell: Cell, exact: bool) -> String {
         let mut out = Vec::new();

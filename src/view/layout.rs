@@ -3,7 +3,7 @@
 use clap::ValueEnum;
 
 use super::kind::{Column, Kind};
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 
 /// Output format.

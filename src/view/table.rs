@@ -11,10 +11,10 @@ use super::json;
 use super::kind::{Column, Kind, Need, Shape};
 use super::layout::Layout;
 use super::tone::Tone;
-use crate::domain::duration;
-use crate::domain::instant::Instant;
 use crate::domain::printed::program;
-use crate::domain::text::{escape_terminal, first_line, truncate_width};
+use crate::domain::tools::duration;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 
 /// Most lines of a text in a record, unless `--wide`; a stack trace fits, an endless one does not push out the rest.
 const TEXT_LINES: usize = 60;

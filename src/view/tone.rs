@@ -6,7 +6,7 @@ use comfy_table::{Attribute, Color};
 
 use super::cell::Cell;
 use super::kind::Column;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 
 /// Whether a value needs somebody.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

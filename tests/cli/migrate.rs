@@ -284,7 +284,7 @@ async fn an_older_schema_is_upgraded_with_its_records() {
     let older = concat!(
         "SET search_path = whizbang_operator, pg_temp;",
         include_str!("../../migrations/operator/0001_operations.sql"),
-        include_str!("../../src/store/sql/migrate/bookkeeping.sql"),
+        include_str!("../../src/store/record/migrate/bookkeeping.sql"),
     );
     db.execute(&format!(
         "{older}; INSERT INTO _sqlx_migrations SELECT * FROM public.kept; DROP TABLE public.kept;

@@ -153,16 +153,22 @@ fn the_rooms_of_the_store_are_a_tower() {
 }
 
 /// The statements that change rows of the service's tables, whatever the table.
-const CHANGES: [&str; 4] = ["rows/give.sql", "rows/put_in.sql", "rows/put_in_inbox.sql", "rows/remove.sql"];
+const CHANGES: [&str; 4] = [
+    "service/writes/rows/give.sql",
+    "service/writes/rows/put_in.sql",
+    "service/writes/rows/put_in_inbox.sql",
+    "service/writes/rows/remove.sql",
+];
 
 /// The statements that lock rows of the service's tables, for which a role needs the same rights.
-const LOCKS: [&str; 3] = ["replay/lock.sql", "rows/lock.sql", "rows/lock_inbox.sql"];
+const LOCKS: [&str; 3] =
+    ["service/writes/replay/lock.sql", "service/writes/rows/lock.sql", "service/writes/rows/lock_inbox.sql"];
 
 /// They could be functions of our schema, which a role calls that may not change the tables itself: so they know ids and values, and
 /// no records of ours. Those of the service's functions that change something are called in the same way.
 #[test]
 fn few_statements_change_the_services_tables_by_ids_and_values_alone() {
-    let folder = root().join("store/sql");
+    let folder = root().join("store");
     let sources = sources();
     let (mut found, mut locks) = (Vec::new(), Vec::new());
     for file in files(&folder, "sql") {
@@ -278,7 +284,7 @@ fn sql_stands_in_sql_files() {
 fn every_sql_file_is_used_and_says_what_it_needs() {
     let code: String = sources().into_iter().map(|source| source.code).collect();
     let mut wrong = Vec::new();
-    let sql = root().join("store/sql");
+    let sql = root().join("store");
     let texts: Vec<String> =
         files(&sql, "sql").iter().map(|path| fs::read_to_string(path).unwrap()).collect();
     // What a statement follows is put together with it by a macro.
@@ -290,9 +296,9 @@ fn every_sql_file_is_used_and_says_what_it_needs() {
         |name: &str| followed.iter().any(|with| name.starts_with(with.trim_end_matches("*.sql")));
     for (path, text) in files(&sql, "sql").iter().zip(&texts) {
         let name = path.strip_prefix(&sql).unwrap().to_str().unwrap();
-        let is_named = code.contains(&format!("sql/{name}\"")) || code.contains(&format!("\"{name}\""));
+        let is_named = code.contains(&format!("\"{name}\""));
         // Those of `shapes/` are named without folder and ending where one of several is chosen.
-        let shape = name.strip_prefix("shapes/").and_then(|name| name.strip_suffix(".sql"));
+        let shape = name.strip_prefix("service/shapes/").and_then(|name| name.strip_suffix(".sql"));
         let is_shape = shape.is_some_and(|shape| code.contains(&format!("\"{shape}\"")));
         if !is_named && !is_shape && !is_followed(name) {
             wrong.push(format!("{name} is not included anywhere"));

@@ -35,7 +35,7 @@ fn sql_files(folder: &Path) -> Vec<PathBuf> {
 }
 
 fn statements() -> Vec<(String, String)> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store/sql");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
     let name = |path: &Path| path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
     sql_files(&root).iter().map(|path| (name(path), fs::read_to_string(path).unwrap())).collect()
 }
@@ -289,7 +289,11 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
     for (row, tables) in rows {
         let id = db.insert(row).await;
         let tables: Vec<&str> = tables.iter().copied().filter(|table| has.contains(*table)).collect();
-        let file = if tables.len() > 1 { "rows/lock_inbox.sql" } else { "rows/lock.sql" };
+        let file = if tables.len() > 1 {
+            "service/writes/rows/lock_inbox.sql"
+        } else {
+            "service/writes/rows/lock.sql"
+        };
         let is_it = |lock: &Sent| lock.name == file && lock.table.as_deref() == Some(tables[0]);
         let lock = written(&sent().into_iter().find(is_it).unwrap(), &has);
         let mut holder = db.connect().await;

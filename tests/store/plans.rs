@@ -101,23 +101,25 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
 
 /// A statement of several files.
 fn on<const N: usize>(files: [&str; N]) -> String {
-    let sql = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store/sql");
+    let sql = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
     files.map(|file| fs::read_to_string(sql.join(file)).unwrap()).concat()
 }
 
 async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: TestDatabase) {
     fill(&db).await;
     let (shape, inbox_index) = if db.era() >= Era::D {
-        ("shapes/stateful_inbox.sql", "idx_inbox_state_stuck_sentinel")
+        ("service/shapes/stateful_inbox.sql", "idx_inbox_state_stuck_sentinel")
     } else {
-        ("shapes/inbox_whole.sql", "idx_inbox_stuck_sentinel")
+        ("service/shapes/inbox_whole.sql", "idx_inbox_stuck_sentinel")
     };
-    let inbox = on([shape, "work_rows/passing_inbox.sql"]);
-    let files = [(on(["work_rows/passing_outbox.sql"]), "idx_outbox_stuck_sentinel"), (inbox, inbox_index)];
+    let inbox = on([shape, "service/work_rows/passing_inbox.sql"]);
+    let files =
+        [(on(["service/work_rows/passing_outbox.sql"]), "idx_outbox_stuck_sentinel"), (inbox, inbox_index)];
     // By attempts; oldest; newest.
     let orders = [None, Some(false), Some(true)];
     for ((passing, index), newest) in files.iter().flat_map(|file| orders.map(|order| (file, order))) {
-        let file = if newest.is_none() { "poison/list.sql" } else { "poison/list_by_time.sql" };
+        let file =
+            if newest.is_none() { "service/poison/list.sql" } else { "service/poison/list_by_time.sql" };
         let sql = format!("{passing}{}", on([file]));
         let mut arguments = filter(Some(10), true);
         arguments.add(None::<chrono::DateTime<chrono::Utc>>).unwrap();
@@ -138,16 +140,23 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
     }
     if db.era() >= Era::D {
         // Rows that lack their state were never tried: nobody looks for them.
-        let keys =
-            on(["shapes/stateless_inbox.sql", "work_rows/passing_inbox.sql", "judged/which_work_rows.sql"]);
+        let keys = on([
+            "service/shapes/stateless_inbox.sql",
+            "service/work_rows/passing_inbox.sql",
+            "service/judged/which_work_rows.sql",
+        ]);
         let plan = plan(&db, &keys, filter(Some(10), true)).await;
         assert!(plan.contains("One-Time Filter: false") && !plan.contains("Scan"), "{plan}");
     }
 }
 
 async fn the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them(db: TestDatabase) {
-    let shape = if db.era() >= Era::C { "shapes/events_apart.sql" } else { "shapes/events_inline.sql" };
-    let sql = on([shape, "work_rows/passing_perspective.sql", "judged/which_work_rows.sql"]);
+    let shape = if db.era() >= Era::C {
+        "service/shapes/events_apart.sql"
+    } else {
+        "service/shapes/events_inline.sql"
+    };
+    let sql = on([shape, "service/work_rows/passing_perspective.sql", "service/judged/which_work_rows.sql"]);
     let plan = plan(&db, &sql, filter(None, true)).await;
     assert!(!plan.contains("event_store") && !plan.contains("event_body"), "{plan}");
 }
@@ -162,10 +171,10 @@ async fn dead_letters_come_by_their_primary_key_either_way(db: TestDatabase) {
     ))
     .await;
     for (file, scan) in [
-        ("dead_letters/list.sql", "Index Scan Backward using"),
-        ("dead_letters/list_oldest.sql", "Index Scan using"),
+        ("service/dead_letters/list.sql", "Index Scan Backward using"),
+        ("service/dead_letters/list_oldest.sql", "Index Scan using"),
     ] {
-        let sql = on(["dead_letters/passing.sql", file]);
+        let sql = on(["service/dead_letters/passing.sql", file]);
         for after in [None, Some(Uuid::from_u128(u128::MAX / 2))] {
             let mut arguments = filter(None, false);
             arguments.add(after).unwrap();
@@ -185,7 +194,9 @@ async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     arguments.add(Vec::<chrono::DateTime<chrono::Utc>>::new()).unwrap();
     arguments.add(false).unwrap();
     arguments.add(4_000).unwrap();
-    let plan = plan(&db, &on(["work_rows/passing_outbox.sql", "poison/histogram.sql"]), arguments).await;
+    let plan =
+        plan(&db, &on(["service/work_rows/passing_outbox.sql", "service/poison/histogram.sql"]), arguments)
+            .await;
     assert!(plan.contains("idx_outbox_failure_reason"), "{plan}");
 }
 
@@ -197,7 +208,7 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
          ANALYZE wh_outbox",
     )
     .await;
-    let sql = include_str!("../../src/store/sql/streams/blocked_outbox.sql");
+    let sql = include_str!("../../src/store/service/streams/blocked_outbox.sql");
     let mut arguments = first_page();
     arguments.add(false).unwrap();
     arguments.add(false).unwrap();
@@ -217,8 +228,8 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
 macro_rules! replayed {
     ($file:literal) => {
         concat!(
-            include_str!("../../src/store/sql/replay/asked.sql"),
-            include_str!(concat!("../../src/store/sql/replay/", $file))
+            include_str!("../../src/store/service/replay/asked.sql"),
+            include_str!(concat!("../../src/store/", $file))
         )
     };
 }
@@ -264,8 +275,8 @@ async fn a_chunk_of_a_replay_or_its_undo_reads_no_table_through(db: TestDatabase
         arguments
     };
     let evidence = concat!(
-        include_str!("../../src/store/sql/replay/records.sql"),
-        include_str!("../../src/store/sql/replay/evidence.sql")
+        include_str!("../../src/store/service/replay/records.sql"),
+        include_str!("../../src/store/service/replay/evidence.sql")
     );
     let mut asked = vec![(evidence, with_ids())];
     if db.era() != Era::B {
@@ -275,31 +286,31 @@ async fn a_chunk_of_a_replay_or_its_undo_reads_no_table_through(db: TestDatabase
             arguments.add(true).unwrap();
             arguments
         };
-        asked.push((replayed!("lock.sql"), by_index()));
-        asked.push((replayed!("candidates.sql"), by_index()));
+        asked.push((replayed!("service/writes/replay/lock.sql"), by_index()));
+        asked.push((replayed!("service/replay/candidates.sql"), by_index()));
     }
     let mut deaths = with_ids();
     deaths.add("s").unwrap();
     deaths.add(4_000).unwrap();
-    asked.push((include_str!("../../src/store/sql/replay/former_deaths.sql"), deaths));
+    asked.push((include_str!("../../src/store/service/replay/former_deaths.sql"), deaths));
     let mut claim = of_operation();
     claim.add(10_000).unwrap();
     claim.add(500).unwrap();
     claim.add(i32::MAX).unwrap();
-    asked.push((include_str!("../../src/store/sql/bulk/claim.sql"), claim));
+    asked.push((include_str!("../../src/store/record/bulk/claim.sql"), claim));
     let mut take_out = of_operation();
     take_out.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
     take_out.add(10_000).unwrap();
     take_out.add(10_499).unwrap();
-    asked.push((include_str!("../../src/store/sql/bulk/take_out.sql"), take_out));
+    asked.push((include_str!("../../src/store/record/bulk/take_out.sql"), take_out));
     let mut unreserve = of_operation();
     unreserve.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
     unreserve.add(i64::MAX).unwrap();
-    asked.push((include_str!("../../src/store/sql/bulk/unreserve.sql"), unreserve));
+    asked.push((include_str!("../../src/store/service/writes/bulk/unreserve.sql"), unreserve));
     let mut to_reserve = of_operation();
     to_reserve.add(10_000).unwrap();
     to_reserve.add(500_i64).unwrap();
-    asked.push((include_str!("../../src/store/sql/bulk/to_reserve.sql"), to_reserve));
+    asked.push((include_str!("../../src/store/service/writes/bulk/to_reserve.sql"), to_reserve));
     let mut reserve = of_operation();
     reserve.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
     reserve.add(10_000).unwrap();
@@ -307,10 +318,10 @@ async fn a_chunk_of_a_replay_or_its_undo_reads_no_table_through(db: TestDatabase
     reserve.add(ids[..500].to_vec()).unwrap();
     reserve.add("ann").unwrap();
     reserve.add("reserved").unwrap();
-    asked.push((include_str!("../../src/store/sql/bulk/reserve.sql"), reserve));
+    asked.push((include_str!("../../src/store/service/writes/bulk/reserve.sql"), reserve));
     let given_back = [
-        include_str!("../../src/store/sql/dispositions/given_back.sql"),
-        include_str!("../../src/store/sql/rows/give.sql"),
+        include_str!("../../src/store/service/writes/dispositions/given_back.sql"),
+        include_str!("../../src/store/service/writes/rows/give.sql"),
     ]
     .concat();
     let given_back = given_back.replace("{table}", "wh_dead_letters").replace("{key}", "dead_letter_id");
@@ -319,8 +330,8 @@ async fn a_chunk_of_a_replay_or_its_undo_reads_no_table_through(db: TestDatabase
     reserved.add(ids[..500].to_vec()).unwrap();
     reserved.add(vec![Json(serde_json::json!({"notes_since": "reserved"})); 500]).unwrap();
     asked.push((&given_back, reserved));
-    let recorded = include_str!("../../src/store/sql/rows/recorded.sql");
-    let give = [recorded, include_str!("../../src/store/sql/rows/give.sql")].concat();
+    let recorded = include_str!("../../src/store/service/writes/rows/recorded.sql");
+    let give = [recorded, include_str!("../../src/store/service/writes/rows/give.sql")].concat();
     let changes = [
         ("wh_outbox", "message_id", "attempts = new.attempts"),
         ("wh_dead_letters", "dead_letter_id", "recovery_status = new.recovery_status"),
@@ -334,7 +345,7 @@ async fn a_chunk_of_a_replay_or_its_undo_reads_no_table_through(db: TestDatabase
         arguments.add(vec![Json(serde_json::json!({})); 50]).unwrap();
         asked.push((change, arguments));
     }
-    let remove = include_str!("../../src/store/sql/rows/remove.sql");
+    let remove = include_str!("../../src/store/service/writes/rows/remove.sql");
     let remove = remove.replace("{table}", "wh_inbox").replace("{key}", "message_id");
     asked.push((&remove, with_ids()));
     if db.era() >= Era::D {
@@ -343,7 +354,7 @@ async fn a_chunk_of_a_replay_or_its_undo_reads_no_table_through(db: TestDatabase
         neighbours.add(Vec::<Uuid>::new()).unwrap();
         neighbours.add(false).unwrap();
         neighbours.add(ids[..10].to_vec()).unwrap();
-        asked.push((include_str!("../../src/store/sql/replay/outbox_neighbours.sql"), neighbours));
+        asked.push((include_str!("../../src/store/service/replay/outbox_neighbours.sql"), neighbours));
     }
     for (sql, arguments) in asked {
         let plan = plan(&db, sql, arguments).await;

@@ -12,7 +12,7 @@ use crate::context::Context;
 use crate::domain::change::{Action, Tally};
 use crate::domain::outcome::Evidence;
 use crate::domain::recovery_policy::longest_wait;
-use crate::domain::time_input::parse_duration;
+use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
 use crate::store::Request;

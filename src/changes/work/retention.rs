@@ -9,8 +9,8 @@ use uuid::Uuid;
 
 use super::{instead, rows};
 use crate::domain::change::{Objection, Planned};
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::overrides;

@@ -4,9 +4,9 @@
 use serde_json::{Value, json};
 
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::instant::Instant;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::time_input::parse_time;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::time_input::parse_time;
 
 /// The changed columns as `name: before → after`, in the order of the record. They are compared as they are stored and
 /// written as `shown` leaves them, so that a secret that changed is named without its values.

@@ -13,7 +13,7 @@ use crate::changes::{self, agree, status};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::printed::command;
-use crate::domain::time_input::parse_duration;
+use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::settings::LEAST_RETENTION;

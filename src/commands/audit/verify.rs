@@ -5,8 +5,8 @@ use uuid::Uuid;
 
 use crate::context::Context;
 use crate::domain::audit_chain::{Break, Chain};
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::Store;
 use crate::store::record::audit::{self, Difference, Record};

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::looks::{LOOKS, Look, Measure, Need, Seen};
 use crate::domain::check::{Acknowledged, Measured, Range, State, Thresholds, Value};
-use crate::domain::instant::Instant;
-use crate::domain::time_input::parse_time;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::time_input::parse_time;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::record::checks::Acknowledgement;
 

@@ -8,7 +8,7 @@ use super::judge::{Finding, Given};
 use super::looks::{LOOKS, Look};
 use super::sight::{How, Sight};
 use crate::domain::check::State;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::record::checks;
 use crate::store::{ReadTx, Store};

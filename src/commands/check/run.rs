@@ -13,7 +13,7 @@ use super::{report, round};
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::State;
-use crate::domain::time_input::parse_duration;
+use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 

@@ -6,7 +6,7 @@ use std::ffi::OsString;
 use clap_complete::engine::{CompletionCandidate, complete};
 
 use super::values::{Asked, with_values};
-use crate::domain::text::{escape_terminal, first_line, truncate_width};
+use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::settings::{Env, SettingsFlags};
 
 /// Columns of a description.

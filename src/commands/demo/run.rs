@@ -8,7 +8,7 @@ use clap::{Args, Subcommand};
 use super::{server, tour, work};
 use crate::demo::place::Place;
 use crate::domain::printed::command;
-use crate::domain::time_input::parse_duration;
+use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::Env;
 use crate::ui::Console;

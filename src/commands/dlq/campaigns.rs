@@ -5,7 +5,7 @@ use clap::Args;
 use crate::context::Context;
 use crate::domain::campaign::Cohort;
 use crate::domain::printed::command;
-use crate::domain::text::{first_line, truncate_width};
+use crate::domain::tools::text::{first_line, truncate_width};
 use crate::error::{ExitStatus, Result};
 use crate::store::service::campaigns;
 use crate::view::{Cell, Column, Kind, Shape, Summary};

@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::printed::command;
 use crate::domain::signature::{ErrorSignature, normalized, signature};
-use crate::domain::text::truncate_width;
+use crate::domain::tools::text::truncate_width;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::store::ReadTx;

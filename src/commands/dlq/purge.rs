@@ -17,7 +17,7 @@ use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Objection, Outcome, Planned};
 use crate::domain::replay::choice::unrecovered;
 use crate::domain::status::RecoveryStatus;
-use crate::domain::time_input::parse_duration;
+use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;

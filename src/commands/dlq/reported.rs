@@ -7,7 +7,7 @@ use std::path::Path;
 
 use uuid::Uuid;
 
-use crate::domain::ids::parse_uuid;
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 
 /// Whether there is one among `found` that the file does not have; then it has all of them. `all`: whether no others were to be

@@ -10,7 +10,7 @@ use crate::changes::bulk::BulkFlags;
 use crate::changes::{self, Chosen, Verb, done, moved};
 use crate::context::Context;
 use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
-use crate::domain::ids::parse_uuid;
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;

@@ -17,7 +17,7 @@ use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::printed::command;
 use crate::domain::status::{Disposition, RecoveryStatus};
-use crate::domain::text::contains_control;
+use crate::domain::tools::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;

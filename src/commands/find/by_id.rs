@@ -3,8 +3,8 @@
 use uuid::Uuid;
 
 use super::group::{self, Group};
-use crate::domain::instant::Instant;
 use crate::domain::other_id::OtherId;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::service::find::{Hit, Place};
 use crate::store::service::{dead_letters, other_ids, work_rows};

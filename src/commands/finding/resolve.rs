@@ -12,7 +12,7 @@ use crate::changes::{self, Chosen, Verb, done, moved};
 use crate::context::Context;
 use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
 use crate::domain::finding::Finding;
-use crate::domain::text::contains_control;
+use crate::domain::tools::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeFlags;

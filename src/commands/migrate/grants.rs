@@ -27,7 +27,7 @@ impl Grants {
     /// Usage for an empty role or with a format; what the store runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         super::prints_sql(context, "grants")?;
-        if self.role.trim().is_empty() || crate::domain::text::contains_control(&self.role) {
+        if self.role.trim().is_empty() || crate::domain::tools::text::contains_control(&self.role) {
             return Err(Error::usage("--role is empty or has control characters"));
         }
         let services = context.store.read_each(async |tx| privileges::needed(tx).await).await?;

@@ -29,7 +29,7 @@ use crate::commands::undo::undoing;
 use crate::commands::unpark::unparking;
 use crate::context::Context;
 use crate::domain::change::Action;
-use crate::domain::ids::parse_uuid;
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::store::Request;

@@ -7,7 +7,7 @@ use super::show::{about, expect, find_open, reason};
 use crate::changes::{bulk, follow_up, report};
 use crate::context::Context;
 use crate::domain::change::Action;
-use crate::domain::ids::parse_uuid;
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 

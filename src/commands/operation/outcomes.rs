@@ -9,7 +9,7 @@ use crate::context::Context;
 use crate::domain::outcome::Fate;
 use crate::domain::printed::command;
 use crate::domain::signature::{ErrorSignature, signature};
-use crate::domain::text::{escape_terminal, first_line, truncate_width};
+use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::error::Result;
 use crate::store::record::bulk::Operation;
 use crate::store::record::outcomes::{self, Became};

@@ -9,9 +9,9 @@ use uuid::Uuid;
 use super::outcomes;
 use super::show::find;
 use crate::context::Context;
-use crate::domain::ids::parse_uuid;
 use crate::domain::outcome::Fate;
-use crate::domain::time_input::parse_duration;
+use crate::domain::tools::ids::parse_uuid;
+use crate::domain::tools::time_input::parse_duration;
 use crate::error::{ExitStatus, Result};
 use crate::store::record::outcomes::{Became, of_operation};
 

@@ -9,10 +9,10 @@ use crate::commands::check::Finding;
 use crate::commands::needs::{needs, not_there, unknown};
 use crate::commands::vitals::Vitals;
 use crate::domain::check::State;
-use crate::domain::duration::coarse;
 use crate::domain::printed::{Command, command};
 use crate::domain::tables::WorkTable;
-use crate::domain::text::{escape_terminal, truncate_width};
+use crate::domain::tools::duration::coarse;
+use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::domain::work_row::WorkState;
 use crate::view::{Layout, wrap};
 

@@ -12,7 +12,7 @@ use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::printed::command;
-use crate::domain::text::contains_control;
+use crate::domain::tools::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFlags;

@@ -7,7 +7,7 @@ use clap::Args;
 
 use crate::context::Context;
 use crate::domain::saga::ledger::Ledger;
-use crate::domain::time_input::parse_time;
+use crate::domain::tools::time_input::parse_time;
 use crate::error::{Error, Result};
 use crate::input::amounts::{Column, Mark, parse};
 use crate::input::records::{Records, refuse, unreadable};

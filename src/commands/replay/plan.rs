@@ -13,7 +13,6 @@ use crate::commands::dlq::disposition;
 use crate::commands::dlq::handover::unknown_rival;
 use crate::domain::change::{Planned, Target};
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::instant::Instant;
 use crate::domain::recovery_policy::policy;
 use crate::domain::replay::choice::{Choice, choose, replay_table, unrecovered};
 use crate::domain::replay::facts::{Details, Facts, Habits};
@@ -26,6 +25,7 @@ use crate::domain::saga::closed::OfSaga;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::tables::table_name;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::ReadTx;
 use crate::store::service::capabilities::Capabilities;
@@ -327,7 +327,7 @@ impl Bench<'_> {
         let saved = details
             .before
             .and_then(|before| Some(Saved { at: before.created_at?, position: before.position }));
-        let made = crate::domain::ids::uuid_v7_millis(letter.source_id)
+        let made = crate::domain::tools::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
         Unplaced {
             message_id: letter.source_id,

@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::domain::printed::quote;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
-use crate::domain::text::contains_control;
+use crate::domain::tools::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{PARENT_OPERATION, PARENT_SERVER};
 use crate::ui::Console;

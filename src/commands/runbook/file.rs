@@ -10,7 +10,7 @@ use toml::Spanned;
 
 use crate::domain::printed::command;
 use crate::domain::runbook::{Comparison, Condition, Runbook, Step};
-use crate::domain::text::contains_control;
+use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 use crate::globals::Globals;
 use crate::view::Format;
@@ -94,7 +94,7 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for OneOrMany<T> {
 
 fn duration<'de, D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
-    crate::domain::time_input::parse_duration(&text).map(Some).map_err(serde::de::Error::custom)
+    crate::domain::tools::time_input::parse_duration(&text).map(Some).map_err(serde::de::Error::custom)
 }
 
 fn comparison<E: serde::de::Error>(value: &toml::Value) -> std::result::Result<Comparison, E> {

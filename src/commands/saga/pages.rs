@@ -2,8 +2,8 @@
 
 use crate::commands::listing::PageFlags;
 use crate::context::Context;
-use crate::domain::cursor::{Cursor, Position};
 use crate::domain::printed::{command, quote};
+use crate::domain::tools::cursor::{Cursor, Position};
 use crate::error::{Error, Result};
 use crate::view::{Cell, Kind, Page, Summary};
 

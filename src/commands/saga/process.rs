@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::process::Command;
 
-use crate::domain::text::{escape_terminal, first_line};
+use crate::domain::tools::text::{escape_terminal, first_line};
 use crate::settings::Env;
 
 /// More than an answer needs.

@@ -9,9 +9,9 @@ use crate::commands::histogram::ratio;
 use crate::flags::moment::bound;
 
 use crate::context::Context;
-use crate::domain::instant::Instant;
 use crate::domain::saga::report::{Money, Period, Tally};
 use crate::domain::saga::{Saga, Standing};
+use crate::domain::tools::instant::Instant;
 use crate::error::{ExitStatus, Result};
 use crate::view::{Cell, Column, Kind, Rows, Shape, Summary};
 

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use clap::Args;
 
 use crate::context::Context;
-use crate::domain::instant::Instant;
 use crate::domain::saga::{Definition, Saga};
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::text_of;
 use crate::input::ids::{Entry, entries};

@@ -13,7 +13,7 @@ use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
-use crate::domain::text::first_line;
+use crate::domain::tools::text::first_line;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;

@@ -12,7 +12,7 @@ use crate::changes::work::retention::RetentionFlag;
 use crate::changes::{self, Chosen};
 use crate::commands::unpark::unparking_with;
 use crate::context::Context;
-use crate::domain::ids::parse_uuid;
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;

@@ -12,7 +12,7 @@ use crate::commands::check::How;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::printed::command;
-use crate::domain::time_input::parse_duration;
+use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::store::{Store, cancel};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::{Measured, State, Unit};
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 
 /// How a check stood when somebody acknowledged it.
 #[derive(Clone, Debug, PartialEq)]

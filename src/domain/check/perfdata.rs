@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use super::{Measured, Range};
-use crate::domain::text::escape_terminal;
+use crate::domain::tools::text::escape_terminal;
 
 /// The performance data of numbers, one after another. What is not known is `U`; nothing counted is below 0.
 pub fn perfdata(measured: &[Measured]) -> String {

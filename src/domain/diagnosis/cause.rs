@@ -5,8 +5,8 @@ use std::time::Duration;
 use uuid::Uuid;
 
 use super::circumstances::{Circumstances, EventState, PartitionOwner, RowFacts};
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// A row that waits no longer than this, for its claim or for the stamp of its event, is simply next; longer needs an

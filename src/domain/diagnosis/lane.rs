@@ -6,9 +6,9 @@ use super::cause::{Cause, cause};
 use super::circumstances::{Circumstances, RowFacts};
 use super::remedy::{Remedy, by_use, remedies};
 use super::sentence;
-use crate::domain::instant::Instant;
 use crate::domain::judgement::Verdict;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// Which lane: a work table, for projections with the perspective.

@@ -7,10 +7,10 @@ use super::circumstances::{Circumstances, Promotion, RowFacts};
 use super::lane::Diagnosed;
 use super::sentence::{messages, runs_out};
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, tries_left};
-use crate::domain::instant::Instant;
 use crate::domain::judgement::Verdict;
 use crate::domain::printed::Command;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// One thing an operator can do.

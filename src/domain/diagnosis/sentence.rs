@@ -7,9 +7,9 @@ use super::circumstances::{Circumstances, Promotion, RowFacts};
 use super::lane::{Counts, Diagnosed, Lane, Standing, blocks};
 use super::service::{LATE_GROUPING, late_to_be_grouped};
 use crate::domain::backoff;
-use crate::domain::duration::{coarse, exact};
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::duration::{coarse, exact};
+use crate::domain::tools::instant::Instant;
 
 /// `outbox`, `inbox`, `projection OrderSummary`.
 fn lane_name(lane: &Lane) -> String {

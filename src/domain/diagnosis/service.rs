@@ -7,8 +7,8 @@ use uuid::Uuid;
 use super::cause::{Cause, Unclaimed, cause};
 use super::circumstances::{Circumstances, HeldBack, InstanceFacts, RowFacts};
 use super::sentence::{phrase, takeover, why};
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// Where to look for why messages are not grouped.

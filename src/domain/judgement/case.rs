@@ -2,8 +2,8 @@
 
 use super::{Limits, status};
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::instant::Instant;
 use crate::domain::signature::{self, ErrorSignature, signature, told};
+use crate::domain::tools::instant::Instant;
 
 /// Where the breaker of the dependency stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

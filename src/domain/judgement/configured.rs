@@ -7,8 +7,8 @@ use super::case::simple;
 use super::rules::with_an_end;
 use super::{Case, Judgement, Limits, Tried, Verdict};
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::glob::Glob;
 use crate::domain::signature::ErrorSignature;
+use crate::domain::tools::glob::Glob;
 
 /// A rule as somebody wrote it. A condition without values is none.
 #[derive(Clone, Debug)]

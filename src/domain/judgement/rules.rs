@@ -2,7 +2,7 @@
 
 use super::{Breaker, Case, Judgement, Limits, Tried, Verdict, wording};
 use crate::domain::failure_reason::FailureReason as Reason;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 
 /// A built-in rule.
 pub struct BuiltIn {

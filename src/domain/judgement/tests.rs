@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 use super::*;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 
 const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 

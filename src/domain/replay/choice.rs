@@ -134,7 +134,7 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
 }
 
 /// Newest last.
-fn age(candidate: &Candidate) -> (crate::domain::instant::Instant, Uuid) {
+fn age(candidate: &Candidate) -> (crate::domain::tools::instant::Instant, Uuid) {
     (candidate.letter.dead_lettered_at, candidate.letter.dead_letter_id)
 }
 

@@ -6,8 +6,8 @@ use super::choice::Choice;
 use super::held::Holder;
 use super::order::Ran;
 use super::placement::Place;
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 
 /// What is known about one dead letter and its surroundings.
 #[derive(Clone, Debug)]

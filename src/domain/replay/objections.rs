@@ -9,11 +9,11 @@ use super::restore::Restoration;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
 use crate::domain::recovery_policy::policy;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::tools::instant::Instant;
 
 /// The flag for what may be another service's.
 pub const ASSUME_OWN: &str = "--assume-own";

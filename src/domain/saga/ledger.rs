@@ -5,9 +5,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Definition, Saga, Standing};
-use crate::domain::amount::Amount;
-use crate::domain::ids::parse_uuid;
-use crate::domain::instant::Instant;
+use crate::domain::tools::amount::Amount;
+use crate::domain::tools::ids::parse_uuid;
+use crate::domain::tools::instant::Instant;
 
 /// What a report says of one saga.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

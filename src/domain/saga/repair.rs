@@ -12,8 +12,8 @@ use super::call::Answer;
 use super::stuck::Test;
 use super::{Definition, Saga, Standing};
 use crate::domain::change::Action;
-use crate::domain::instant::Instant;
 use crate::domain::invariant::RepairPolicy;
+use crate::domain::tools::instant::Instant;
 
 /// What is done to a saga.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

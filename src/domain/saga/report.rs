@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use super::{Definition, Saga, Standing};
-use crate::domain::amount::Amount;
-use crate::domain::instant::Instant;
+use crate::domain::tools::amount::Amount;
+use crate::domain::tools::instant::Instant;
 
 /// Sagas counted by where they stand, with the times of those that are at their end.
 #[derive(Clone, Debug, Default)]

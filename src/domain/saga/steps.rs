@@ -1,7 +1,7 @@
 //! The steps of a saga, and how far it has come. A partial completion is a state of its own, and is shown as what it is.
 
 use super::row::{Row, parse_flag, parse_time};
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 
 /// A step, or a later word on one.
 #[derive(Clone, Debug, PartialEq, Eq)]

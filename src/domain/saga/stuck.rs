@@ -3,8 +3,8 @@
 //! A lost event leaves no error behind, so the tests look for missing progress. A slow saga that moves is not stuck.
 
 use super::{Definition, Saga, Standing};
-use crate::domain::duration::coarse;
-use crate::domain::instant::Instant;
+use crate::domain::tools::duration::coarse;
+use crate::domain::tools::instant::Instant;
 
 /// One of the tests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -5,9 +5,9 @@ use uuid::Uuid;
 use super::MessageTrace;
 use crate::domain::dead_letter::Next;
 use crate::domain::incarnation::Incarnation;
-use crate::domain::instant::Instant;
 use crate::domain::tables::SourceTable;
-use crate::domain::text::first_line;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::first_line;
 use crate::domain::work_row::WorkRow;
 
 /// One thing that happened, or will.

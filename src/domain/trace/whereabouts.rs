@@ -3,10 +3,10 @@
 use super::MessageTrace;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain, tries_left};
 use crate::domain::dead_letter::Next;
-use crate::domain::instant::Instant;
 use crate::domain::printed::{Command, command};
 use crate::domain::replay::choice::only_by_service;
 use crate::domain::status::MessageStatus;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 impl MessageTrace {

@@ -93,14 +93,14 @@ impl ReadTx<'_> {
         }
         let texts: Vec<String> = questions.iter().map(Inline::text).collect();
         let limit = limit.map(|limit| Inline::limit(limit).text()).unwrap_or_default();
-        let mut begin = include_str!("../sql/session/within_savepoint.sql");
+        let mut begin = sql!("postgres/session/within_savepoint.sql");
         loop {
             let done = answers.len();
             // What the earlier ones set went with the savepoint.
             let again =
                 (0..done).filter(|number| questions[*number].sets()).map(|number| texts[number].as_str());
             let before: Vec<&str> = [begin, &limit].into_iter().chain(again).collect();
-            let end = include_str!("../sql/session/within_end.sql");
+            let end = sql!("postgres/session/within_end.sql");
             let rest = texts[done..].iter().map(String::as_str);
             let message: Vec<&str> = before.iter().copied().chain(rest).chain([end]).collect();
             let (answered, failed) = self.send(&message).await;
@@ -116,7 +116,7 @@ impl ReadTx<'_> {
                 self.broken = true;
                 return answers;
             }
-            begin = include_str!("../sql/session/within_again.sql");
+            begin = sql!("postgres/session/within_again.sql");
         }
     }
 }

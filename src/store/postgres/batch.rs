@@ -14,7 +14,7 @@ use tracing::debug;
 use uuid::Uuid;
 
 use super::read::ReadTx;
-use crate::domain::instant::Instant as Time;
+use crate::domain::tools::instant::Instant as Time;
 use crate::error::Result;
 
 /// Begins conditions that a statement needs only where more is asked than an [`Inline`] one can hold.
@@ -52,7 +52,7 @@ impl Inline {
     /// The time limit of each of the statements that follow in the transaction.
     pub(in crate::store) fn limit(limit: Duration) -> Self {
         let milliseconds = limit.as_millis().max(1).to_string();
-        Self::new(include_str!("../sql/session/limit.sql")).name(&milliseconds).setting()
+        Self::new(sql!("postgres/session/limit.sql")).name(&milliseconds).setting()
     }
 
     /// An id.

@@ -7,7 +7,7 @@ use sqlx::Connection;
 use super::connect;
 use super::progress::{Backend, Progress};
 use super::read::statement;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 
 /// Cancels what the backends do, over a connection of its own, each only while it is still in the transaction
 /// that was ours: behind a pooler it may serve another client by now. Best effort: when the server
@@ -16,7 +16,7 @@ pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) 
     let (Some(server), false) = (progress.server(), backends.is_empty()) else { return };
     let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else { return };
     for backend in backends {
-        let cancel = statement(include_str!("../sql/session/cancel.sql"))
+        let cancel = statement(sql!("postgres/session/cancel.sql"))
             .bind(backend.pid)
             .bind(Instant::from_pg_micros(backend.started));
         let _ = cancel.execute(&mut connection).await;

@@ -199,7 +199,7 @@ impl Standing {
 }
 
 async fn standing(opened: &mut Opened, limit: Duration) -> Result<Standing> {
-    let ask = sqlx::raw_sql(include_str!("../sql/session/standing.sql")).fetch_one(&mut opened.connection);
+    let ask = sqlx::raw_sql(sql!("postgres/session/standing.sql")).fetch_one(&mut opened.connection);
     let answer =
         tokio::time::timeout(limit, ask).await.map_err(|_| failure::silent(&opened.target, limit))?;
     let read = |row: sqlx::postgres::PgRow| {

@@ -10,7 +10,7 @@ use sqlx::error::BoxDynError;
 use sqlx::postgres::{PgArgumentBuffer, PgHasArrayType, PgTypeInfo, PgValueFormat, PgValueRef, Postgres};
 use sqlx::{Decode, Encode, Type};
 
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 
 impl Type<Postgres> for Instant {
     fn type_info() -> PgTypeInfo {

@@ -47,13 +47,13 @@ impl Store {
         // Read committed is said, for a default of repeatable read would keep a snapshot.
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY";
         sqlx::raw_sql(begin).execute(&mut connection).await.map_err(|error| failure(doing, error))?;
-        let lasting = statement(include_str!("../sql/named_lock/last.sql"));
+        let lasting = statement(sql!("postgres/named_lock/last.sql"));
         lasting.execute(&mut connection).await.map_err(|error| failure(doing, error))?;
         let mut names = names.to_vec();
         names.sort();
         names.dedup();
         for name in names {
-            let row = statement(include_str!("../sql/named_lock/try.sql"))
+            let row = statement(sql!("postgres/named_lock/try.sql"))
                 .bind(name.clone())
                 .fetch_one(&mut connection)
                 .await
@@ -72,7 +72,7 @@ impl NamedLock {
     /// # Errors
     /// Unavailable (8).
     pub async fn still_held(&mut self) -> Result<()> {
-        let ask = statement(include_str!("../sql/named_lock/ping.sql")).execute(&mut self.connection);
+        let ask = statement(sql!("postgres/named_lock/ping.sql")).execute(&mut self.connection);
         match tokio::time::timeout(ANSWER, ask).await {
             Ok(Ok(_)) => Ok(()),
             _ => Err(Error::new(

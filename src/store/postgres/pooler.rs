@@ -32,7 +32,7 @@ impl Store {
             _ => connect::open(&target, limit).await?.connection,
         };
         let doing = "learn whether a pooler stands between";
-        let row = statement(include_str!("../sql/session/direct.sql"))
+        let row = statement(sql!("postgres/session/direct.sql"))
             .fetch_one(&mut connection)
             .await
             .map_err(|error| failure(doing, error))?;

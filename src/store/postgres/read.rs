@@ -15,7 +15,7 @@ use super::batch::Inline;
 use super::failure::failure;
 use super::found::Capabilities;
 use super::session::{Limits, settings};
-use crate::domain::instant::Instant as Time;
+use crate::domain::tools::instant::Instant as Time;
 use crate::error::{Error, ExitStatus, Result};
 
 /// A transaction in which the server itself refuses every change, and which is always rolled back.
@@ -354,7 +354,7 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.control(doing, include_str!("../sql/session/within_begin.sql")).await?;
+        self.control(doing, sql!("postgres/session/within_begin.sql")).await?;
         if let Some(limit) = limit {
             self.batch("set a time limit", [Inline::limit(limit)]).await?;
         }
@@ -362,7 +362,7 @@ impl ReadTx<'_> {
         match &rows {
             Err(error) if error.status() != ExitStatus::Timeout => {}
             // Rolled back also after success, which puts the time limit back.
-            _ => self.control(doing, include_str!("../sql/session/within_end.sql")).await?,
+            _ => self.control(doing, sql!("postgres/session/within_end.sql")).await?,
         }
         match rows {
             Err(error) if error.status() == ExitStatus::Timeout => Ok(None),

@@ -16,7 +16,7 @@ use super::found::Capabilities;
 use super::names::quoted;
 use super::progress::{Backend, Progress};
 use super::read::ReadTx;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::settings::ConnectTarget;
 
@@ -335,7 +335,7 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
 
 /// What holds for the transaction alone, as text: it goes along with the first statement.
 pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) -> String {
-    Inline::new(include_str!("../sql/session/settings.sql"))
+    Inline::new(sql!("postgres/session/settings.sql"))
         .name(&search_path(capabilities))
         .name(&setting(limits.statement))
         .name(&setting(limits.lock))

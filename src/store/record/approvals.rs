@@ -31,7 +31,7 @@ pub struct Rule {
 /// Schema (7) without our own schema as this program has it.
 pub async fn rules(tx: &mut ReadTx<'_>) -> Result<Vec<Rule>> {
     tx.capabilities().require_approvals()?;
-    tx.rows("read the policy", statement(include_str!("../sql/approvals/rules.sql"))).await
+    tx.rows("read the policy", statement(sql!("record/approvals/rules.sql"))).await
 }
 
 #[derive(FromRow)]
@@ -46,7 +46,7 @@ struct Needed {
 /// Schema (7) without our own schema as this program has it.
 pub async fn needed(tx: &mut ReadTx<'_>, action: Action, environment: Option<&str>) -> Result<bool> {
     tx.capabilities().require_approvals()?;
-    let ask = statement(include_str!("../sql/approvals/needed.sql"))
+    let ask = statement(sql!("record/approvals/needed.sql"))
         .bind(action.name())
         .bind(environment.map(str::to_owned));
     let answer: Needed = tx.row("read the policy", ask).await?;
@@ -58,7 +58,7 @@ pub async fn needed(tx: &mut ReadTx<'_>, action: Action, environment: Option<&st
 /// # Errors
 /// Forbidden (9) for any role but the owner of the policy.
 pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
-    let set = statement(include_str!("../sql/approvals/set_rule.sql"))
+    let set = statement(sql!("record/approvals/set_rule.sql"))
         .bind(rule.action.clone())
         .bind(rule.environment.clone())
         .bind(rule.over_items);
@@ -70,7 +70,7 @@ pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
 /// # Errors
 /// Forbidden (9) for any role but the owner of the policy.
 pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
-    let take = statement(include_str!("../sql/approvals/drop_rule.sql"))
+    let take = statement(sql!("record/approvals/drop_rule.sql"))
         .bind(action.to_owned())
         .bind(environment.to_owned());
     tx.execute("take away the rule", take).await.map(drop)
@@ -100,7 +100,7 @@ impl Decision {
 /// # Errors
 /// What the database runs into.
 pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
-    let break_glass = statement(include_str!("../sql/approvals/break_glass.sql")).bind(tx.operation_id());
+    let break_glass = statement(sql!("record/approvals/break_glass.sql")).bind(tx.operation_id());
     tx.execute("go on without an approval", break_glass).await.map(drop)
 }
 
@@ -113,7 +113,7 @@ impl Store {
     pub async fn propose(&mut self, request: &Request) -> Result<Plan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
-            let name = statement(include_str!("../sql/approvals/propose.sql"))
+            let name = statement(sql!("record/approvals/propose.sql"))
                 .bind(request.operation_id)
                 .bind(request.named.clone());
             tx.execute("note what it is about", name).await?;
@@ -162,7 +162,7 @@ impl Store {
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T> {
         let begin = async |tx: &mut AuditedTx<'_>| {
-            let use_it = statement(include_str!("../sql/approvals/use.sql")).bind(tx.operation_id());
+            let use_it = statement(sql!("record/approvals/use.sql")).bind(tx.operation_id());
             tx.execute("use the approval", use_it).await?;
             let begun = work(tx).await?;
             bulk::append_audit(tx, &with(by, "begun", json!(true))).await?;
@@ -199,10 +199,10 @@ impl Store {
         let decide = async |tx: &mut AuditedTx<'_>| {
             tx.learn_xid().await?;
             if decision == Decision::Rejected {
-                let stop = statement(include_str!("../sql/bulk/stop.sql")).bind(tx.operation_id());
+                let stop = statement(sql!("record/bulk/stop.sql")).bind(tx.operation_id());
                 tx.execute("wait for the chunks that are on their way", stop).await?;
             }
-            let decide = statement(include_str!("../sql/approvals/decide.sql"))
+            let decide = statement(sql!("record/approvals/decide.sql"))
                 .bind(tx.operation_id())
                 .bind(digest.to_owned())
                 .bind(decision.name())

@@ -7,10 +7,10 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use crate::domain::audit_chain::Link;
-use crate::domain::bound::Bound;
-use crate::domain::glob::Glob;
-use crate::domain::instant::Instant;
 use crate::domain::order::TimeOrder;
+use crate::domain::tools::bound::Bound;
+use crate::domain::tools::glob::Glob;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::ahead::IN_TIME;
 use crate::store::postgres::batch::Inline;
@@ -110,8 +110,8 @@ pub async fn list(
 ) -> Result<Vec<Operation>> {
     tx.capabilities().require_operator_schema()?;
     let sql = match order {
-        TimeOrder::Newest => include_str!("../sql/audit/list.sql"),
-        TimeOrder::Oldest => include_str!("../sql/audit/list_oldest.sql"),
+        TimeOrder::Newest => sql!("record/audit/list.sql"),
+        TimeOrder::Oldest => sql!("record/audit/list_oldest.sql"),
     };
     let list = statement(sql)
         .bind(after.map(|(time, _)| time))
@@ -180,7 +180,7 @@ pub async fn items(
     bodies: bool,
     results: &[String],
 ) -> Result<Vec<Item>> {
-    let items = statement(include_str!("../sql/audit/items.sql"))
+    let items = statement(sql!("record/audit/items.sql"))
         .bind(operation)
         .bind(limit)
         .bind(bodies)
@@ -229,7 +229,7 @@ pub async fn records(
 ) -> Result<Vec<Record>> {
     tx.capabilities().require_operator_schema()?;
     let since = since.map(|bound| bound.fix(tx.now()));
-    let records = statement(include_str!("../sql/audit/records.sql")).bind(after).bind(since).bind(limit);
+    let records = statement(sql!("record/audit/records.sql")).bind(after).bind(since).bind(limit);
     tx.rows("read the audit", records).await
 }
 
@@ -250,7 +250,7 @@ pub struct Head {
 /// Schema (7) without our own schema as this version of the program has it.
 pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<Head>> {
     tx.capabilities().require_approvals()?;
-    tx.optional("read the head of the audit", statement(include_str!("../sql/audit/head.sql"))).await
+    tx.optional("read the head of the audit", statement(sql!("record/audit/head.sql"))).await
 }
 
 /// A record that says something else than what is there.
@@ -273,7 +273,7 @@ pub async fn difference(
     (first, last): (i64, i64),
     right: Option<i64>,
 ) -> Result<Option<Difference>> {
-    let compare = statement(include_str!("../sql/audit/differences.sql")).bind(first).bind(last).bind(right);
+    let compare = statement(sql!("record/audit/differences.sql")).bind(first).bind(last).bind(right);
     tx.optional("compare the audit with the operations", compare).await
 }
 
@@ -290,13 +290,13 @@ pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(Head, Vec<Re
 }
 
 fn ask_end(count: i32) -> [Inline; 2] {
-    let records = Inline::new(include_str!("../sql/audit/records.sql"));
-    [Inline::new(include_str!("../sql/audit/head.sql")), records.answer(&before(count)).nulls(1).int(count)]
+    let records = Inline::new(sql!("record/audit/records.sql"));
+    [Inline::new(sql!("record/audit/head.sql")), records.answer(&before(count)).nulls(1).int(count)]
 }
 
 /// Asks for the number that is so far before the end of the chain.
 fn before(count: i32) -> Inline {
-    Inline::new(include_str!("../sql/audit/before.sql")).int(count)
+    Inline::new(sql!("record/audit/before.sql")).int(count)
 }
 
 /// As [`difference`] for the last `count` records, given half a second; `None` when that was not enough.
@@ -311,7 +311,7 @@ pub async fn difference_at_end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option
 
 fn ask_difference(count: i32) -> Inline {
     // What prunes say is taken from all of the chain, for only its end was followed here.
-    let compare = Inline::new(include_str!("../sql/audit/differences.sql"));
+    let compare = Inline::new(sql!("record/audit/differences.sql"));
     compare.answer(&before(count - 1)).answer(&before(0)).nulls(1)
 }
 
@@ -326,7 +326,7 @@ pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Inline> {
 
 /// The oldest operation that no record is about.
 pub async fn unrecorded(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
-    let unrecorded = statement(include_str!("../sql/audit/unrecorded.sql"));
+    let unrecorded = statement(sql!("record/audit/unrecorded.sql"));
     let found: Vec<Uuid> = tx.ids("look for operations without record", unrecorded).await?;
     Ok(found.first().copied())
 }

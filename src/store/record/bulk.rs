@@ -28,7 +28,7 @@ use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::read::{Statement, read, statement};
 use crate::store::postgres::session::Store;
-use crate::store::service::filters::{self, Seen, on_dead_letters, on_work_rows, sql};
+use crate::store::service::filters::{self, Seen, on_dead_letters, on_work_rows};
 use crate::store::service::judged;
 use crate::store::service::writes::dispositions;
 
@@ -157,12 +157,14 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
     let choose = match members {
         Members::Ids(ids) => {
             let (note, order) = match (last_first, tx.capabilities().dead_letters()) {
-                (true, _) => (sql!("bulk/choose_ids.sql"), Some(sql!("bulk/order_ids_to_promote.sql"))),
-                (false, true) => {
-                    let order = sql!("bulk/order_ids_of_dead_letters.sql");
-                    (sql!("bulk/choose_ids_of_dead_letters.sql"), Some(order))
+                (true, _) => {
+                    (sql!("record/bulk/choose_ids.sql"), Some(sql!("record/bulk/order_ids_to_promote.sql")))
                 }
-                (false, false) => (sql!("bulk/choose_ids.sql"), None),
+                (false, true) => {
+                    let order = sql!("record/bulk/order_ids_of_dead_letters.sql");
+                    (sql!("record/bulk/choose_ids_of_dead_letters.sql"), Some(order))
+                }
+                (false, false) => (sql!("record/bulk/choose_ids.sql"), None),
             };
             let mut first = if order.is_some() { i32::MIN } else { 0 };
             for portion in ids.chunks(PORTION) {
@@ -173,42 +175,39 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
             let Some(order) = order else { return Ok(ids.len() as u64) };
             statement(order).bind(operation)
         }
-        Members::Quarantined(stream) => statement(sql!("bulk/choose_quarantined.sql"))
+        Members::Quarantined(stream) => statement(sql!("record/bulk/choose_quarantined.sql"))
             .bind(operation)
             .bind(tx.capabilities().service.clone())
             .bind(stream.to_string()),
-        Members::Tails(heads, table) => statement(sql!("bulk/choose_tails.sql"))
+        Members::Tails(heads, table) => statement(sql!("record/bulk/choose_tails.sql"))
             .bind(operation)
             .bind(heads.clone())
             .bind(table.map(|table| vec![table.wh_name()])),
         Members::DoneBy { operation: undone, by_message } => {
-            statement(include_str!("../sql/bulk/choose_done.sql"))
-                .bind(operation)
-                .bind(*undone)
-                .bind(*by_message)
+            statement(sql!("record/bulk/choose_done.sql")).bind(operation).bind(*undone).bind(*by_message)
         }
         Members::DeadLetters(filter) => {
-            passing(tx, on_dead_letters!("bulk/choose_dead_letters.sql"), filter).await?
+            passing(tx, on_dead_letters!("record/bulk/choose_dead_letters.sql"), filter).await?
         }
         Members::Messages(filter, came_back) => {
-            passing(tx, on_dead_letters!("bulk/choose_messages.sql"), filter).await?.bind(*came_back)
+            passing(tx, on_dead_letters!("record/bulk/choose_messages.sql"), filter).await?.bind(*came_back)
         }
         Members::Swept(filter, generation) => {
             let left_alone = dispositions::left_by_sweep(tx);
-            passing(tx, on_dead_letters!("bulk/choose_swept.sql"), filter)
+            passing(tx, on_dead_letters!("record/bulk/choose_swept.sql"), filter)
                 .await?
                 .bind(generation.clone())
                 .bind(left_alone)
         }
         Members::Finished(filter) => {
-            passing(tx, on_dead_letters!("bulk/choose_finished.sql"), filter).await?
+            passing(tx, on_dead_letters!("record/bulk/choose_finished.sql"), filter).await?
         }
         Members::Purged(purge) => {
-            statement(include_str!("../sql/bulk/choose_purged.sql")).bind(operation).bind(*purge)
+            statement(sql!("record/bulk/choose_purged.sql")).bind(operation).bind(*purge)
         }
         Members::WorkRows(filter) => {
             let admitted = judged::work_rows(tx, filter).await?;
-            let sql = on_work_rows!(tx.capabilities(), around "bulk/choose_work_rows.sql", "bulk/work_row_keys.sql");
+            let sql = on_work_rows!(tx.capabilities(), around "record/bulk/choose_work_rows.sql", "record/bulk/work_row_keys.sql");
             filters::work_rows(sql, filter, &admitted, tx.now()).bind(operation).bind(last_first)
         }
     };
@@ -231,7 +230,7 @@ async fn passing(
 /// # Errors
 /// What the database runs into.
 pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
-    let take = statement(sql!("bulk/take_all.sql")).bind(tx.operation_id());
+    let take = statement(sql!("record/bulk/take_all.sql")).bind(tx.operation_id());
     let mut members: Vec<Member> = tx.rows("take the members", take).await?;
     members.sort_unstable_by_key(|member| member.ordinal);
     let of_one = members.chunk_by(|one, next| one.work_table == next.work_table);
@@ -240,9 +239,8 @@ pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
 
 /// Ends the planning of the operation of the transaction.
 pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
-    let keep = statement(include_str!("../sql/bulk/plan.sql"))
-        .bind(tx.operation_id())
-        .bind(Json(tx.parameters().clone()));
+    let keep =
+        statement(sql!("record/bulk/plan.sql")).bind(tx.operation_id()).bind(Json(tx.parameters().clone()));
     tx.row("keep the plan", keep).await
 }
 
@@ -265,8 +263,8 @@ impl Store {
             let operation = tx.operation_id();
             let doing = "claim the next items";
             // Who ends the operation is waited for before anything is claimed.
-            let share = Inline::new(include_str!("../sql/bulk/share.sql")).id(operation);
-            let claim = Inline::new(include_str!("../sql/bulk/claim.sql"))
+            let share = Inline::new(sql!("record/bulk/share.sql")).id(operation);
+            let claim = Inline::new(sql!("record/bulk/claim.sql"))
                 .id(operation)
                 .int(from)
                 .int(limit)
@@ -314,10 +312,10 @@ impl Store {
     pub async fn cancel_operation(&mut self, request: &Request, by: &By) -> Result<Tally> {
         self.unreserve(request, by).await?;
         self.transact(request, Mode::Apply, async |tx| {
-            let stop = statement(include_str!("../sql/bulk/stop.sql")).bind(tx.operation_id());
+            let stop = statement(sql!("record/bulk/stop.sql")).bind(tx.operation_id());
             tx.execute("wait for the chunks that are on their way", stop).await?;
             lock_operation(tx).await?;
-            let cancel = statement(include_str!("../sql/bulk/cancel.sql")).bind(tx.operation_id());
+            let cancel = statement(sql!("record/bulk/cancel.sql")).bind(tx.operation_id());
             tx.execute("leave the rest undone", cancel).await?;
             append_audit(tx, by).await?;
             let operation = tx.operation_id();
@@ -342,13 +340,13 @@ pub(in crate::store) async fn settle(
     };
     let operation = tx.operation_id();
     let doing = "record the totals";
-    let take_out = Inline::new(include_str!("../sql/bulk/take_out.sql"))
+    let take_out = Inline::new(sql!("record/bulk/take_out.sql"))
         .id(operation)
         .ints(ordinals)
         .int(ordinals.first().copied().unwrap_or_default())
         .int(ordinals.last().copied().unwrap_or_default());
     // The operation is locked from here on.
-    let end = Inline::new(include_str!("../sql/bulk/end_chunk.sql"))
+    let end = Inline::new(sql!("record/bulk/end_chunk.sql"))
         .id(operation)
         .int(count(ItemResult::Done))
         .int(count(ItemResult::Skipped))
@@ -363,7 +361,7 @@ pub(in crate::store) async fn settle(
 /// Locks the operation, unless it has ended.
 pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
     let operation = tx.operation_id();
-    let lock = statement(include_str!("../sql/bulk/lock_operation.sql")).bind(operation);
+    let lock = statement(sql!("record/bulk/lock_operation.sql")).bind(operation);
     let locked: Vec<Uuid> = tx.ids("look at the operation", lock).await?;
     if locked.is_empty() { Err(has_ended(operation)) } else { Ok(()) }
 }
@@ -376,7 +374,7 @@ fn has_ended(operation: Uuid) -> Error {
 /// Adds the link of the audit chain; its lock is the last that the transaction takes.
 pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>, by: &By) -> Result<()> {
     tx.learn_xid().await?;
-    let append = statement(include_str!("../sql/bulk/append_audit.sql"))
+    let append = statement(sql!("record/bulk/append_audit.sql"))
         .bind(tx.operation_id())
         .bind(tx.chunk())
         .bind(Json(by.record.clone()));

@@ -5,12 +5,12 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::service::filters::{on_inbox, sql};
+use crate::store::service::filters::on_inbox;
 
 /// Rows that were parked until a time that has come, and still stand there.
 #[derive(Clone, Copy, Debug, FromRow)]
@@ -36,7 +36,7 @@ pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<Overdue> {
 /// The question of [`parked_overdue`].
 pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Inline {
     let split = tx.capabilities().split_inbox();
-    about_service(tx, on_inbox!(split, sql!("checks/parked_overdue.sql")))
+    about_service(tx, on_inbox!(split, sql!("record/checks/parked_overdue.sql")))
 }
 
 /// Operations that wait for a second person, and those that went on without one within a day.
@@ -70,7 +70,7 @@ pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
 /// The question of [`approvals`].
 pub fn ask_approvals(tx: &ReadTx<'_>) -> Inline {
     match tx.capabilities().approvals {
-        true => about_service(tx, include_str!("../sql/checks/approvals.sql")),
+        true => about_service(tx, sql!("record/checks/approvals.sql")),
         false => Inline::new(""),
     }
 }
@@ -101,7 +101,7 @@ pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<Interrupted>> {
 /// The question of [`interrupted`].
 pub fn ask_interrupted(tx: &ReadTx<'_>) -> Inline {
     match tx.capabilities().approvals {
-        true => about_service(tx, include_str!("../sql/checks/interrupted.sql")),
+        true => about_service(tx, sql!("record/checks/interrupted.sql")),
         false => Inline::new(""),
     }
 }
@@ -147,7 +147,7 @@ pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
 
 /// The question of [`acknowledged`].
 pub fn ask_acknowledged(tx: &ReadTx<'_>) -> Inline {
-    about_service(tx, include_str!("../sql/checks/acknowledged.sql"))
+    about_service(tx, sql!("record/checks/acknowledged.sql"))
 }
 
 fn require_records(tx: &ReadTx<'_>) -> Result<()> {

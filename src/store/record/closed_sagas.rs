@@ -6,10 +6,10 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::repairs;
-use crate::domain::ids::parse_uuid;
 use crate::domain::saga::closed::OfSaga;
 use crate::domain::saga::repair::Repair;
 use crate::domain::saga::{Definition, Messages, Standing};
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::service::configured::unanswered;
@@ -79,7 +79,7 @@ async fn texts(
     path: &[String],
 ) -> Result<Vec<(Uuid, String)>> {
     let ids: Vec<Uuid> = letters.iter().map(|(id, _)| *id).collect();
-    let ask = statement(include_str!("../sql/sagas/letter_texts.sql")).bind(ids).bind(path.to_vec());
+    let ask = statement(sql!("record/sagas/letter_texts.sql")).bind(ids).bind(path.to_vec());
     let texts: Vec<Text> = tx.rows("look for the sagas of the messages", ask).await?;
     Ok(texts.into_iter().map(|text| (text.dead_letter_id, text.text)).collect())
 }

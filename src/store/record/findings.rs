@@ -10,18 +10,18 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use crate::domain::bound::Bound;
 use crate::domain::finding::{Finding, FindingChange};
-use crate::domain::instant::Instant;
 use crate::domain::invariant::{Invariant, Verdict, Violation};
 use crate::domain::order::TimeOrder;
+use crate::domain::tools::bound::Bound;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::failure;
 use crate::store::postgres::read::{ReadTx, columns, read, statement};
 use crate::store::postgres::session::{Access, Store};
-use crate::store::service::filters::{any, sql};
+use crate::store::service::filters::any;
 
 /// What a check found of an invariant.
 #[derive(Clone, Debug)]
@@ -82,10 +82,11 @@ async fn record(tx: &mut ReadTx<'_>, service: &str, checked: &Checked<'_>) -> Re
     tx.capabilities().require_findings()?;
     let Checked { invariant, violations, .. } = checked;
     let doing = "record the findings";
-    let lock =
-        statement(sql!("findings/lock_invariant.sql")).bind(service.to_owned()).bind(invariant.name.clone());
+    let lock = statement(sql!("record/findings/lock_invariant.sql"))
+        .bind(service.to_owned())
+        .bind(invariant.name.clone());
     tx.raw_rows("wait for another check of the invariant", lock).await?;
-    let run = statement(sql!("findings/checked.sql"))
+    let run = statement(sql!("record/findings/checked.sql"))
         .bind(service.to_owned())
         .bind(invariant.name.clone())
         .bind(checked.at)
@@ -96,7 +97,7 @@ async fn record(tx: &mut ReadTx<'_>, service: &str, checked: &Checked<'_>) -> Re
     if checked.verdict == Verdict::Unknown {
         return Ok(Vec::new());
     }
-    let record = statement(sql!("findings/record.sql"))
+    let record = statement(sql!("record/findings/record.sql"))
         .bind(service.to_owned())
         .bind(invariant.name.clone())
         .bind(invariant.saga.clone())
@@ -195,8 +196,8 @@ pub async fn list(
 ) -> Result<Vec<Finding>> {
     tx.capabilities().require_findings()?;
     let sql = match order {
-        TimeOrder::Newest => sql!("findings/list.sql"),
-        TimeOrder::Oldest => sql!("findings/list_oldest.sql"),
+        TimeOrder::Newest => sql!("record/findings/list.sql"),
+        TimeOrder::Oldest => sql!("record/findings/list_oldest.sql"),
     };
     let list = statement(sql)
         .bind(after.map(|(time, _)| time))
@@ -224,7 +225,7 @@ pub async fn named(
     keys: &[String],
 ) -> Result<Vec<Finding>> {
     tx.capabilities().require_findings()?;
-    let find = statement(sql!("findings/named.sql"))
+    let find = statement(sql!("record/findings/named.sql"))
         .bind(any(services.to_vec()))
         .bind(ids.to_vec())
         .bind(keys.to_vec());
@@ -234,7 +235,7 @@ pub async fn named(
 
 /// What became of these findings, each oldest first.
 pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
-    let find = statement(sql!("findings/changes.sql")).bind(ids.to_vec());
+    let find = statement(sql!("record/findings/changes.sql")).bind(ids.to_vec());
     tx.rows("read the history of the findings", find).await
 }
 
@@ -294,12 +295,12 @@ pub fn ask_last_checks(tx: &ReadTx<'_>) -> Inline {
     if !tx.capabilities().findings {
         return Inline::new("");
     }
-    Inline::new(sql!("findings/last_checks.sql")).name(&tx.capabilities().service)
+    Inline::new(sql!("record/findings/last_checks.sql")).name(&tx.capabilities().service)
 }
 
 /// Locks findings; gives those that are there.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    tx.ids("lock the findings", statement(sql!("findings/lock.sql")).bind(ids.to_vec())).await
+    tx.ids("lock the findings", statement(sql!("record/findings/lock.sql")).bind(ids.to_vec())).await
 }
 
 /// Records findings as they are now, and settles those that are open and still say what they said; gives the ids of those.
@@ -309,7 +310,7 @@ pub async fn resolve(
     evidence: &str,
 ) -> Result<BTreeSet<Uuid>> {
     let ids: Vec<Uuid> = items.iter().map(|(_, finding)| finding.finding_id).collect();
-    let before = statement(sql!("findings/record_before.sql"))
+    let before = statement(sql!("record/findings/record_before.sql"))
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, _)| *ordinal).collect::<Vec<_>>())
         .bind(ids.clone());
@@ -317,7 +318,7 @@ pub async fn resolve(
     if recorded != items.len() as u64 {
         return Err(Error::bug("a finding that is locked is gone"));
     }
-    let resolve = statement(sql!("findings/resolve.sql"))
+    let resolve = statement(sql!("record/findings/resolve.sql"))
         .bind(tx.operation_id())
         .bind(evidence.to_owned())
         .bind(ids)

@@ -74,7 +74,7 @@ impl Store {
             "argv": request.argv,
             "tool_version": env!("CARGO_PKG_VERSION"),
         });
-        let record = statement(include_str!("../sql/looks/record.sql"))
+        let record = statement(sql!("record/looks/record.sql"))
             .bind(Json(look))
             .bind(messages.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
         let look: Look = tx.row("record who looked", record).await.map_err(|error| match error.status() {

@@ -15,8 +15,8 @@ use sqlx::{Connection, FromRow};
 use super::audited::{Settled, commit_failure};
 use super::operations;
 use crate::domain::change::{ItemResult, Outcome};
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::ahead::Answers;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
@@ -120,12 +120,11 @@ fn operator() -> Migrator {
 /// # Errors
 /// Forbidden (9) when the bookkeeping cannot be read.
 pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
-    let found: Found =
-        tx.row("look for the schemas", statement(include_str!("../sql/migrate/found.sql"))).await?;
+    let found: Found = tx.row("look for the schemas", statement(sql!("record/migrate/found.sql"))).await?;
     let mut applied: BTreeMap<i64, Applied> = BTreeMap::new();
     if found.bookkeeping_exists {
         let rows: Vec<Applied> =
-            tx.rows("read what is applied", statement(include_str!("../sql/migrate/applied.sql"))).await?;
+            tx.rows("read what is applied", statement(sql!("record/migrate/applied.sql"))).await?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
     let mut migrations: Vec<Migration> = operator()
@@ -204,7 +203,7 @@ async fn run(connection: &mut PgConnection, doing: &str, sql: &'static str) -> R
 }
 
 async fn lock(connection: &mut PgConnection) -> Result<()> {
-    run(connection, "wait for another `migrate run`", include_str!("../sql/migrate/lock.sql")).await
+    run(connection, "wait for another `migrate run`", sql!("record/migrate/lock.sql")).await
 }
 
 /// Our schema with all migrations, inside the caller's transaction (sqlx's own are savepoints in it).
@@ -212,24 +211,24 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
     let doing = "create schema whizbang_operator";
     if !schema_exists {
         // Where it exists, even IF NOT EXISTS asks for the privilege to create it.
-        run(connection, doing, include_str!("../sql/migrate/create_schema.sql")).await?;
+        run(connection, doing, sql!("record/migrate/create_schema.sql")).await?;
     }
-    run(connection, doing, include_str!("../sql/migrate/enter.sql")).await?;
+    run(connection, doing, sql!("record/migrate/enter.sql")).await?;
     operator().run_direct(None, connection, false).await.map_err(migration_failure)
 }
 
 /// A Whizbang schema of the newest shape, inside the caller's transaction: an empty one, or that of an earlier version.
 async fn make_whizbang(connection: &mut PgConnection, schema: &str, from: Option<Shape>) -> Result<()> {
     let doing = format!("create schema {schema}");
-    statement(include_str!("../sql/migrate/choose_service.sql"))
+    statement(sql!("record/migrate/choose_service.sql"))
         .bind(schema.to_owned())
         .execute(&mut *connection)
         .await
         .map_err(|error| failure(&doing, error))?;
     if from.is_none() && schema != "public" {
-        run(connection, &doing, include_str!("../sql/migrate/create_service.sql")).await?;
+        run(connection, &doing, sql!("record/migrate/create_service.sql")).await?;
     }
-    run(connection, &doing, include_str!("../sql/migrate/enter_service.sql")).await?;
+    run(connection, &doing, sql!("record/migrate/enter_service.sql")).await?;
     apply_files(connection, from, Shape::NEWEST).await
 }
 

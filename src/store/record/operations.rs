@@ -23,7 +23,7 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
     let service = tx.capabilities().service.clone();
     // A migration may find no service.
     let era = if service.is_empty() { "" } else { tx.capabilities().era() };
-    let start = statement(include_str!("../sql/operations/start.sql"))
+    let start = statement(sql!("record/operations/start.sql"))
         .bind(request.operation_id)
         .bind(request.actor.within)
         .bind(request.action.name())
@@ -73,7 +73,7 @@ pub(super) fn places(outcomes: &[Outcome]) -> Vec<i32> {
 
 async fn settle_totals(tx: &mut AuditedTx<'_>, tally: Tally, state: &str, error: Option<&str>) -> Result<()> {
     let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
-    let settle = statement(include_str!("../sql/operations/settle.sql"))
+    let settle = statement(sql!("record/operations/settle.sql"))
         .bind(tx.operation_id())
         .bind(state.to_owned())
         .bind(error.map(str::to_owned))
@@ -124,7 +124,7 @@ pub(super) async fn settle_items(
     };
     let table =
         |(_, outcome): &(i32, &Outcome)| outcome.target.as_ref().map(|target| target.source_table.clone());
-    let settle = statement(include_str!("../sql/operations/settle_items.sql"))
+    let settle = statement(sql!("record/operations/settle_items.sql"))
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, _)| *ordinal).collect::<Vec<_>>())
         .bind(items.iter().map(|(_, outcome)| outcome.named.clone()).collect::<Vec<_>>())
@@ -148,7 +148,7 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
     let table = |(.., outcome): &(i32, Uuid, &Outcome)| {
         outcome.target.as_ref().map(|target| target.source_table.clone())
     };
-    let record = statement(include_str!("../sql/operations/record_done.sql"))
+    let record = statement(sql!("record/operations/record_done.sql"))
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, ..)| *ordinal).collect::<Vec<_>>())
         .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
@@ -175,7 +175,7 @@ pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[Outcome]) 
 /// Adds the link of the audit chain; its lock is the last that the transaction takes.
 pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<i64> {
     tx.learn_xid().await?;
-    let append = statement(include_str!("../sql/operations/append_audit.sql")).bind(tx.operation_id());
+    let append = statement(sql!("record/operations/append_audit.sql")).bind(tx.operation_id());
     let record: Sequence = tx.row("write the audit record", append).await.map_err(audit_failure)?;
     Ok(record.sequence)
 }
@@ -192,7 +192,7 @@ struct Transaction {
 
 /// The id under which the server remembers the fate of this transaction.
 pub(super) async fn transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
-    let current = statement(include_str!("../sql/operations/transaction_id.sql"));
+    let current = statement(sql!("record/operations/transaction_id.sql"));
     let transaction: Transaction = tx.row("learn the transaction's id", current).await?;
     Ok(transaction.xid)
 }
@@ -204,7 +204,7 @@ struct Fate {
 
 /// `committed`, `aborted`, `in progress`, or nothing when the server has forgotten.
 pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
-    let status = statement(include_str!("../sql/operations/transaction_status.sql")).bind(xid.to_owned());
+    let status = statement(sql!("record/operations/transaction_status.sql")).bind(xid.to_owned());
     let fate: Fate = tx.row("learn what became of the change", status).await?;
     Ok(fate.status)
 }

@@ -7,13 +7,13 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::instant::Instant;
 use crate::domain::outcome::{Evidence, Fate, Seen};
 use crate::domain::status::RecoveryStatus;
+use crate::domain::tools::instant::Instant;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::service::dead_letters::ERROR_TEXT;
-use crate::store::service::filters::{on_inbox, sql};
+use crate::store::service::filters::on_inbox;
 use crate::store::service::service_settings;
 
 /// One item, and what became of its message.
@@ -84,12 +84,12 @@ struct Text {
 pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i32>) -> Result<Vec<Became>> {
     tx.capabilities().require_dead_letters()?;
     let doing = "look at what became of the items";
-    let find = statement(sql!("outcomes/items.sql")).bind(operation).bind(below).bind(ERROR_TEXT);
+    let find = statement(sql!("record/outcomes/items.sql")).bind(operation).bind(below).bind(ERROR_TEXT);
     let items: Vec<Item> = tx.rows(doing, find).await?;
     let split = tx.capabilities().split_inbox();
-    let inbox = on_inbox!(split, sql!("outcomes/inbox.sql"));
+    let inbox = on_inbox!(split, sql!("record/outcomes/inbox.sql"));
     let mut rows: BTreeMap<i32, Row> = BTreeMap::new();
-    for sql in [sql!("outcomes/outbox.sql"), inbox, sql!("outcomes/perspective.sql")] {
+    for sql in [sql!("record/outcomes/outbox.sql"), inbox, sql!("record/outcomes/perspective.sql")] {
         let of_table: Vec<Row> =
             tx.rows(doing, statement(sql).bind(operation).bind(below).bind(ERROR_TEXT)).await?;
         rows.extend(of_table.into_iter().map(|row| (row.ordinal, row)));
@@ -167,7 +167,7 @@ async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>
         return Ok(BTreeSet::new());
     };
     let ids: Vec<Uuid> = gone.iter().map(|item| item.message_id).collect();
-    let find = statement(sql!("outcomes/receptors.sql")).bind(ids).bind(since);
+    let find = statement(sql!("service/outcomes/receptors.sql")).bind(ids).bind(since);
     tx.ids("look at what receptors handled", find).await
 }
 
@@ -190,7 +190,7 @@ impl Deletions {
 async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
     let mut handled = None;
     if gone.iter().any(|item| item.is_of_inbox()) && tx.capabilities().table("wh_message_associations") {
-        let find = statement(sql!("outcomes/handled.sql"));
+        let find = statement(sql!("record/outcomes/handled.sql"));
         let found: Vec<Text> = tx.rows("look at what is handled", find).await?;
         // Where nothing is registered, that says nothing of any type.
         handled = (!found.is_empty()).then(|| found.into_iter().map(|row| row.text).collect());

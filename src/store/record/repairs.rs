@@ -9,15 +9,14 @@ use uuid::Uuid;
 use super::bulk::{self, By};
 use super::{approvals, operations};
 use crate::domain::change::{ItemResult, Outcome};
-use crate::domain::instant::Instant;
 use crate::domain::saga::call::{Call, Callee};
 use crate::domain::saga::repair::{self, Key, Known, State};
 use crate::domain::saga::{Definition, Saga};
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::read::{ReadTx, columns, statement};
 use crate::store::postgres::session::{Access, Store};
-use crate::store::service::filters::sql;
 use crate::store::service::{configured, sagas};
 
 struct Row {
@@ -89,7 +88,7 @@ pub async fn of_sagas(tx: &mut ReadTx<'_>, saga: &str, ids: Option<&[String]>) -
         return Ok(Vec::new());
     }
     let service = tx.capabilities().service.clone();
-    let find = statement(sql!("repairs/of_sagas.sql"))
+    let find = statement(sql!("record/repairs/of_sagas.sql"))
         .bind(service)
         .bind(saga.to_owned())
         .bind(ids.map(<[String]>::to_vec));
@@ -113,7 +112,7 @@ pub struct Holding {
 /// # Errors
 /// What the database runs into.
 pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding>> {
-    tx.rows("look up what is held", statement(sql!("repairs/held.sql")).bind(operation)).await
+    tx.rows("look up what is held", statement(sql!("record/repairs/held.sql")).bind(operation)).await
 }
 
 /// A repair that is to be begun, and by what it goes.
@@ -183,8 +182,10 @@ impl Store {
             if let Some(moved) = moved(tx, begin).await? {
                 return Ok(Err(moved));
             }
-            let go_ahead =
-                statement(sql!("repairs/go_ahead.sql")).bind(key).bind(tx.operation_id()).bind(outside);
+            let go_ahead = statement(sql!("record/repairs/go_ahead.sql"))
+                .bind(key)
+                .bind(tx.operation_id())
+                .bind(outside);
             if tx.execute("record the repair", go_ahead).await? == 0 {
                 return Ok(Err(Refusal::new("locked", "another session took the repair up")));
             }
@@ -209,7 +210,7 @@ impl Store {
         why: &str,
     ) -> Result<()> {
         let let_go = async |tx: &mut AuditedTx<'_>| {
-            let end = statement(sql!("repairs/let_go.sql"))
+            let end = statement(sql!("record/repairs/let_go.sql"))
                 .bind(key)
                 .bind(tx.operation_id())
                 .bind(left.name())
@@ -236,7 +237,7 @@ impl Store {
         let by = &approvals::with(by, "probes", outcome.after["probes"].clone());
         let note = async |tx: &mut AuditedTx<'_>| {
             if let Some((result, before)) = result {
-                let end = statement(sql!("repairs/end.sql"))
+                let end = statement(sql!("record/repairs/end.sql"))
                     .bind(key)
                     .bind(tx.operation_id())
                     .bind(result.state.name())
@@ -272,7 +273,7 @@ async fn start(tx: &mut AuditedTx<'_>, begin: Begin<'_>) -> Result<Option<Refusa
         return Ok(Some(moved));
     }
     let Key { service, saga, saga_id, invariant, repair } = begin.key;
-    let start = statement(sql!("repairs/start.sql"))
+    let start = statement(sql!("record/repairs/start.sql"))
         .bind(begin.key.id())
         .bind(service.clone())
         .bind(saga.clone())

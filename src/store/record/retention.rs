@@ -2,7 +2,7 @@
 //! operations, their items, the totals and the audit stay.
 //!
 //! Whatever reads `before` or `after` of an item has to say so where they are gone. What is still needed for an open operation is never
-//! pruned: see `sql/retention/needed.sql`.
+//! pruned: see `record/retention/needed.sql`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,11 +10,11 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, statement};
-use crate::store::service::filters::{on_any_dead_letters, sql};
+use crate::store::service::filters::on_any_dead_letters;
 
 /// A part of an operation: one chunk of it, or all that one transaction did.
 pub type PartKey = (Uuid, Option<i32>);
@@ -77,7 +77,7 @@ impl std::fmt::Display for Pruned {
 pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
-    let find = statement(sql!("retention/parts.sql")).bind(service).bind(older_than.as_secs_f64());
+    let find = statement(sql!("record/retention/parts.sql")).bind(service).bind(older_than.as_secs_f64());
     tx.rows("look for what can be pruned", find).await
 }
 
@@ -93,7 +93,7 @@ struct Needed {
 /// # Errors
 /// What the database runs into.
 pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
-    let sql = on_any_dead_letters!(tx.capabilities().dead_letters(), "retention/needed.sql");
+    let sql = on_any_dead_letters!(tx.capabilities().dead_letters(), "record/retention/needed.sql");
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
     let found: Vec<Needed> =
         tx.rows("look at which images are needed", statement(sql).bind(ids).bind(chunks)).await?;
@@ -117,7 +117,7 @@ pub async fn prune(
     let keep = needed.iter().flat_map(|((operation, _), items)| items.iter().map(|item| (*operation, *item)));
     let (keep_operations, keep_ordinals): (Vec<Uuid>, Vec<i32>) = keep.unzip();
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
-    let prune = statement(sql!("retention/prune.sql"))
+    let prune = statement(sql!("record/retention/prune.sql"))
         .bind(tx.operation_id())
         .bind(older_than.as_secs_f64())
         .bind(ids)
@@ -135,5 +135,6 @@ pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Prune
     if !tx.capabilities().operator_retention {
         return Ok(None);
     }
-    tx.optional("look at what was pruned", statement(sql!("retention/pruned.sql")).bind(operation)).await
+    tx.optional("look at what was pruned", statement(sql!("record/retention/pruned.sql")).bind(operation))
+        .await
 }

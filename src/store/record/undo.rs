@@ -7,8 +7,8 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
@@ -73,8 +73,7 @@ impl FromRow<'_, PgRow> for Done {
 /// # Errors
 /// What the database runs into.
 pub async fn done(tx: &mut ReadTx<'_>, operation: Uuid, ids: &[Uuid], by_message: bool) -> Result<Vec<Done>> {
-    let find =
-        statement(include_str!("../sql/undo/items.sql")).bind(operation).bind(ids.to_vec()).bind(by_message);
+    let find = statement(sql!("record/undo/items.sql")).bind(operation).bind(ids.to_vec()).bind(by_message);
     tx.rows("look at what the operation did", find).await
 }
 
@@ -94,7 +93,7 @@ pub struct Last {
 pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<Last>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
-    let find = statement(include_str!("../sql/undo/last_change.sql")).bind(actor.to_owned()).bind(service);
+    let find = statement(sql!("record/undo/last_change.sql")).bind(actor.to_owned()).bind(service);
     tx.optional("look for the last change", find).await
 }
 
@@ -104,7 +103,7 @@ pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<Last
 /// What the database runs into.
 pub async fn unfinished(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<Uuid>> {
     let service = tx.capabilities().service.clone();
-    let find = statement(include_str!("../sql/undo/unfinished.sql")).bind(actor.to_owned()).bind(service);
+    let find = statement(sql!("record/undo/unfinished.sql")).bind(actor.to_owned()).bind(service);
     let found: Vec<Uuid> = tx.ids("look for what is left to do", find).await?;
     Ok(found.first().copied())
 }
@@ -117,7 +116,7 @@ pub async fn events_added(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }
-    let find = about(include_str!("../sql/undo/events_added.sql"), operation, items);
+    let find = about(sql!("record/undo/events_added.sql"), operation, items);
     ordinals(tx, "look for events that stay", find).await
 }
 
@@ -129,7 +128,7 @@ pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Res
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }
-    let find = about(include_str!("../sql/undo/rewinds.sql"), operation, items);
+    let find = about(sql!("record/undo/rewinds.sql"), operation, items);
     ordinals(tx, "look for projections that rewind", find).await
 }
 

@@ -3,11 +3,11 @@
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
-use super::filters::{on_inbox, sql};
+use super::filters::on_inbox;
 use crate::domain::backoff;
 use crate::domain::histogram::ahead_bounds;
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -49,7 +49,7 @@ pub struct Scheduled {
 /// # Errors
 /// What the database runs into.
 pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
-    let sql = on_inbox!(tx.capabilities().split_inbox(), sql!("backlog/scheduled.sql"));
+    let sql = on_inbox!(tx.capabilities().split_inbox(), sql!("service/backlog/scheduled.sql"));
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
         .filter_map(|tries| i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok())
         .collect();

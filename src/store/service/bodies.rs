@@ -3,7 +3,7 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::{on_events, sql};
+use super::filters::on_events;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -22,12 +22,12 @@ pub struct StoredBody {
 
 /// The bodies of work rows of the outbox and the inbox.
 pub async fn of_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBody>> {
-    let find = statement(include_str!("../sql/messages/work_bodies.sql")).bind(id);
+    let find = statement(sql!("service/messages/work_bodies.sql")).bind(id);
     tx.rows("read the body", find).await
 }
 
 /// The body of an event of the event store; without text where it was reaped (facts §1.8).
 pub async fn of_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
-    let sql = on_events!(tx.capabilities().table("wh_event_body"), sql!("messages/event_body.sql"));
+    let sql = on_events!(tx.capabilities().table("wh_event_body"), sql!("service/messages/event_body.sql"));
     tx.optional("read the body of the event", statement(sql).bind(id)).await
 }

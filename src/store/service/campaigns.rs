@@ -56,7 +56,7 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
     if !known(tx) {
         return Ok(None);
     }
-    let list = statement(include_str!("../sql/campaigns/list.sql")).bind(limit).bind(ERROR_TEXT);
+    let list = statement(sql!("service/campaigns/list.sql")).bind(limit).bind(ERROR_TEXT);
     tx.rows("list the service's campaigns", list).await.map(Some)
 }
 
@@ -89,8 +89,7 @@ pub async fn of_dead_letters(
     if ids.is_empty() || !tx.capabilities().reads(CAMPAIGNS) {
         return Ok(BTreeMap::new());
     }
-    let find =
-        statement(include_str!("../sql/campaigns/of_dead_letters.sql")).bind(ids.to_vec()).bind(counts);
+    let find = statement(sql!("service/campaigns/of_dead_letters.sql")).bind(ids.to_vec()).bind(counts);
     let found: Vec<OfLetter> = tx.rows("look for the service's campaigns", find).await?;
     Ok(found.into_iter().map(|found| (found.dead_letter_id, (found.cohort, found.probe))).collect())
 }
@@ -103,7 +102,7 @@ pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>>
     if !known(tx) || !tx.capabilities().function(RELEASE) {
         return Err(missing(&tx.capabilities().service));
     }
-    let find = statement(include_str!("../sql/campaigns/cohort.sql")).bind(fingerprint.to_owned());
+    let find = statement(sql!("service/campaigns/cohort.sql")).bind(fingerprint.to_owned());
     tx.ids("look for the held dead letters of the error", find).await
 }
 

@@ -15,7 +15,7 @@ use crate::store::postgres::session::{Access, Limits, Probe, Scope, Store};
 
 /// What every transaction asks first.
 pub(in crate::store) const PROBE: Probe = Probe {
-    question: include_str!("../sql/session/probe.sql"),
+    question: sql!("service/session/probe.sql"),
     choose: |rows, schema| {
         let relations: Result<Vec<Relation>, _> = rows.iter().map(Relation::from_row).collect();
         Ok(choose(relations?, schema))

@@ -1,7 +1,7 @@
 //! Rows are put in and changed by column name: a column that this program does not know, or that a record does not have, gets its
 //! default, which is not always null.
 //!
-//! The general statements of `sql/rows/` hold marks for a table, its key and its columns, which are filled from the catalog here.
+//! The general statements of `writes/rows/` hold marks for a table, its key and its columns, which are filled from the catalog here.
 
 use std::collections::BTreeSet;
 
@@ -257,9 +257,8 @@ pub(in crate::store) async fn of_images(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<BTreeSet<String>> {
-    let look = statement(include_str!("../sql/operations/image_columns.sql"))
-        .bind(operation)
-        .bind(ordinals.to_vec());
+    let look =
+        statement(sql!("service/operations/image_columns.sql")).bind(operation).bind(ordinals.to_vec());
     let keys: Vec<Key> = tx.rows("look at what was recorded", look).await?;
     Ok(keys.into_iter().map(|row| row.key).collect())
 }

@@ -67,8 +67,7 @@ pub async fn each(
     if let Some(limit) = query.timeout {
         tx.batch("set a time limit", [Inline::limit(limit)]).await?;
     }
-    let sql =
-        format!("{} LIMIT {}", within(include_str!("../sql/configured/rows.sql"), query.sql), query.limit);
+    let sql = format!("{} LIMIT {}", within(sql!("service/configured/rows.sql"), query.sql), query.limit);
     let mut statement = sqlx::query(AssertSqlSafe(sql)).persistent(false);
     for argument in query.arguments {
         statement = statement.bind(*argument);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::{self, Seen, on_dead_letters, sql};
+use super::filters::{self, Seen, on_dead_letters};
 use super::judged::{self, Admitted};
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{ExitStatus, Result};
@@ -87,7 +87,7 @@ pub struct ColumnName {
 /// Schema (7) where there are none; what the database runs into.
 pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<ColumnName>> {
     tx.capabilities().require_dead_letters()?;
-    tx.rows("look at the columns", statement(sql!("dead_letters/columns.sql"))).await
+    tx.rows("look at the columns", statement(sql!("service/dead_letters/columns.sql"))).await
 }
 
 /// A line of csv.
@@ -139,8 +139,12 @@ pub async fn count(
 ) -> Result<u64> {
     tx.capabilities().require_dead_letters()?;
     tx.limit(Duration::from_secs(2)).await?;
-    let count =
-        filters::dead_letters(on_dead_letters!("dead_letters/count.sql"), filter, admitted, Seen::by(tx));
+    let count = filters::dead_letters(
+        on_dead_letters!("service/dead_letters/count.sql"),
+        filter,
+        admitted,
+        Seen::by(tx),
+    );
     let counted: Count = tx.row("count the dead letters", count.bind(only.map(<[Uuid]>::to_vec))).await?;
     Ok(counted.count.unsigned_abs())
 }
@@ -160,8 +164,8 @@ pub async fn page(
 ) -> Result<Page> {
     tx.capabilities().require_dead_letters()?;
     let sql = match form {
-        Form::Ndjson => on_dead_letters!("dead_letters/export.sql"),
-        Form::Csv => on_dead_letters!("dead_letters/export_csv.sql"),
+        Form::Ndjson => on_dead_letters!("service/dead_letters/export.sql"),
+        Form::Csv => on_dead_letters!("service/dead_letters/export_csv.sql"),
     };
     let rows = filters::dead_letters(sql, filter, admitted, Seen::by(tx))
         .bind(place.after)
@@ -249,7 +253,7 @@ pub async fn arrivals(
 async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
     let doing = "compare with what is there";
     tx.control(doing, "SAVEPOINT lines").await?;
-    let look = statement(sql!("dead_letters/import_look.sql")).bind(lines.to_vec());
+    let look = statement(sql!("service/dead_letters/import_look.sql")).bind(lines.to_vec());
     match tx.rows(doing, look).await {
         Ok(arrivals) => {
             tx.control(doing, "RELEASE SAVEPOINT lines").await?;

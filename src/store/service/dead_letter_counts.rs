@@ -3,12 +3,12 @@
 use sqlx::FromRow;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, Seen, on_dead_letters, sql};
+use super::filters::{self, Seen, on_dead_letters};
 use super::judged;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
-use crate::domain::instant::Instant;
 use crate::domain::recovery_policy::recoveries;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, read};
 
@@ -81,7 +81,7 @@ pub async fn count(
     const DOING: &str = "count the dead letters";
     tx.capabilities().require_dead_letters()?;
     let with_errors = by == CountBy::Error;
-    let sql = on_dead_letters!("dead_letters/needs_you.sql", "dead_letters/histogram.sql");
+    let sql = on_dead_letters!("service/dead_letters/needs_you.sql", "service/dead_letters/histogram.sql");
     // Error texts are too many for an answer that comes as a whole, and ages need their bounds.
     if !with_errors
         && by != CountBy::Age

@@ -9,13 +9,13 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, Seen, on_dead_letters, sql};
+use super::filters::{self, Seen, on_dead_letters};
 use super::judged::{self, Admitted};
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
-use crate::domain::instant::Instant;
 use crate::domain::judgement::Verdict;
 use crate::domain::recovery_policy::recoveries;
 use crate::domain::signature::{ErrorSignature, exception_type, signature};
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -110,7 +110,7 @@ async fn types_that_pass(
         return Ok(None);
     }
     let texts = filters::dead_letters(
-        on_dead_letters!("dead_letters/error_texts.sql"),
+        on_dead_letters!("service/dead_letters/error_texts.sql"),
         filter,
         admitted,
         Seen::by(tx),
@@ -144,7 +144,7 @@ pub async fn groups(
     let types = types_that_pass(tx, filter, &admitted).await?;
     let narrowed = types.is_some();
     let mut generations: BTreeMap<String, Instant> = BTreeMap::new();
-    let firsts = statement(sql!("dead_letters/firsts.sql")).bind(ERROR_TEXT).bind(types);
+    let firsts = statement(sql!("service/dead_letters/firsts.sql")).bind(ERROR_TEXT).bind(types);
     tx.each("look at the errors", firsts, |row: TextRow| {
         let first = generations.entry(row.generation.clone()).or_insert(row.first_at);
         *first = row.first_at.min(*first);
@@ -164,7 +164,7 @@ pub async fn groups(
     })
     .await?;
     let newest = if narrowed {
-        let newest = statement(sql!("dead_letters/generations.sql"));
+        let newest = statement(sql!("service/dead_letters/generations.sql"));
         let newest: Option<Generation> = tx.optional("look at the generations", newest).await?;
         newest.map(|row| row.generation)
     } else {
@@ -174,7 +174,7 @@ pub async fn groups(
         known.iter().filter_map(|(found, group)| Some((group.number, (*found)?))).collect();
 
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = numbers.into_iter().unzip();
-    let sql = on_dead_letters!("dead_letters/needs_you.sql", "dead_letters/groups.sql");
+    let sql = on_dead_letters!("service/dead_letters/needs_you.sql", "service/dead_letters/groups.sql");
     let groups = filters::dead_letters(sql, filter, &admitted, Seen::by(tx))
         .bind(tx.capabilities().recovery().follows_message)
         .bind(recoveries())

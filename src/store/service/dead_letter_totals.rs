@@ -9,9 +9,9 @@ use sqlx::{FromRow, Row};
 
 use crate::domain::dead_letter::{Next, RecoveryRules};
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::instant::Instant;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
@@ -71,7 +71,7 @@ pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Inline {
     if !tx.capabilities().dead_letters() {
         return Inline::new("");
     }
-    let count = Inline::new(include_str!("../sql/dead_letters/totals.sql"));
+    let count = Inline::new(sql!("service/dead_letters/totals.sql"));
     let count = match within {
         Some(within) => count.interval(within),
         None => count.nulls(1),
@@ -157,7 +157,7 @@ pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
     statuses
 }
 
-/// The same condition as in `dead_letters/passing.sql`.
+/// The same condition as in `service/dead_letters/passing.sql`.
 pub fn is_undecided(next: Next) -> bool {
     !matches!(next, Next::Held | Next::GivenUp | Next::InQueue | Next::Done)
 }

@@ -7,7 +7,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::filters::{self, Seen, on_dead_letters, sql};
+use super::filters::{self, Seen, on_dead_letters};
 use super::judged::Admitted;
 use super::writes::rows;
 use crate::domain::dead_letter::DeadLetter;
@@ -38,8 +38,8 @@ pub async fn list(
 ) -> Result<Vec<Decoded<DeadLetter>>> {
     tx.capabilities().require_dead_letters()?;
     let sql = match order {
-        TimeOrder::Newest => on_dead_letters!("dead_letters/list.sql"),
-        TimeOrder::Oldest => on_dead_letters!("dead_letters/list_oldest.sql"),
+        TimeOrder::Newest => on_dead_letters!("service/dead_letters/list.sql"),
+        TimeOrder::Oldest => on_dead_letters!("service/dead_letters/list_oldest.sql"),
     };
     let doing = "list the dead letters";
     if after.is_none()
@@ -122,12 +122,12 @@ pub struct Named {
 pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Named>> {
     tx.capabilities().require_dead_letters()?;
     let mut named: BTreeMap<Uuid, Named> = BTreeMap::new();
-    let by_id = statement(include_str!("../sql/dead_letters/by_id.sql")).bind(ids.to_vec()).bind(ERROR_TEXT);
+    let by_id = statement(sql!("service/dead_letters/by_id.sql")).bind(ids.to_vec()).bind(ERROR_TEXT);
     add_named(&mut named, tx.keyed("find the dead letters", DEAD_LETTER, by_id).await?);
     let messages: Vec<Uuid> = ids.iter().copied().filter(|id| !named.contains_key(id)).collect();
     if !messages.is_empty() {
         let by_message =
-            statement(include_str!("../sql/dead_letters/by_message_id.sql")).bind(messages).bind(ERROR_TEXT);
+            statement(sql!("service/dead_letters/by_message_id.sql")).bind(messages).bind(ERROR_TEXT);
         let found = tx.keyed("find the dead letters of the messages", DEAD_LETTER, by_message).await?;
         add_named(&mut named, found);
     }
@@ -161,7 +161,7 @@ pub async fn of_same_messages(
     ids: &[Uuid],
 ) -> Result<(Vec<DeadLetter>, Vec<UnreadableLetter>)> {
     tx.capabilities().require_dead_letters()?;
-    let find = statement(concat!(sql!("replay/asked.sql"), sql!("replay/candidates.sql")))
+    let find = statement(concat!(sql!("service/replay/asked.sql"), sql!("service/replay/candidates.sql")))
         .bind(ids.to_vec())
         .bind(tx.capabilities().dead_letter_source_index());
     let (mut letters, mut unreadable) = (Vec::new(), Vec::new());
@@ -179,7 +179,7 @@ pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<
     if ids.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let find = statement(include_str!("../sql/dead_letters/back_in_work.sql")).bind(ids.to_vec());
+    let find = statement(sql!("service/dead_letters/back_in_work.sql")).bind(ids.to_vec());
     tx.ids("look whether the messages are back", find).await
 }
 
@@ -198,7 +198,7 @@ pub async fn put_back_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
     }
-    let find = statement(include_str!("../sql/dead_letters/put_back.sql")).bind(ids.to_vec());
+    let find = statement(sql!("service/dead_letters/put_back.sql")).bind(ids.to_vec());
     let found: Vec<PutBack> = tx.rows("look what became of the messages", find).await?;
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
@@ -212,7 +212,7 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BT
 /// Keeps dead letters as they are now, whole, as the before-images of items; one entry an item: its
 /// ordinal, the dead letter, and the name of the table that the message came from.
 pub async fn record_before(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
-    let record = statement(include_str!("../sql/dead_letters/record.sql"))
+    let record = statement(sql!("service/dead_letters/record.sql"))
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, ..)| *ordinal).collect::<Vec<_>>())
         .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())

@@ -6,7 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::domain::index_advice::{Index, WANTED, Wanted};
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -41,7 +41,7 @@ pub struct Server {
 
 /// The server and the session.
 pub async fn server(tx: &mut ReadTx<'_>) -> Result<Server> {
-    tx.row("ask the server about itself", statement(include_str!("../sql/doctor/server.sql"))).await
+    tx.row("ask the server about itself", statement(sql!("service/doctor/server.sql"))).await
 }
 
 /// A function of the service with the arguments of each overload.
@@ -83,7 +83,7 @@ pub const REQUIRED: [&str; 5] = [
 /// The service's functions that are there, with their overloads.
 pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
     let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
-    let functions = statement(include_str!("../sql/doctor/functions.sql"))
+    let functions = statement(sql!("service/doctor/functions.sql"))
         .bind(CALLED.map(str::to_owned).to_vec())
         .bind(service)
         .bind(shared);
@@ -114,7 +114,7 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
     let wanted: Vec<Wanted> = WANTED.into_iter().filter(|wanted| is_wanted(tx, wanted)).collect();
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
-    let indexes = statement(include_str!("../sql/doctor/indexes.sql")).bind(tables);
+    let indexes = statement(sql!("service/doctor/indexes.sql")).bind(tables);
     let found: Vec<Found> = tx.rows("look at the indexes", indexes).await?;
     let serves = |wanted: &Wanted| {
         found.iter().filter(|found| found.valid).any(|found| {
@@ -158,7 +158,7 @@ pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
     if !tx.capabilities().dead_letters() || !tx.capabilities().dead_letters_left_in_public {
         return Ok(None);
     }
-    let twins = statement(include_str!("../sql/doctor/twin_dead_letters.sql"));
+    let twins = statement(sql!("service/doctor/twin_dead_letters.sql"));
     tx.row("compare the dead letters of the service and of public", twins).await.map(Some)
 }
 
@@ -176,7 +176,7 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     if !tx.capabilities().split_inbox() {
         return Ok(None);
     }
-    let find = statement(include_str!("../sql/doctor/stateless_inbox.sql"));
+    let find = statement(sql!("service/doctor/stateless_inbox.sql"));
     tx.row("look for inbox rows without a state row", find).await.map(Some)
 }
 
@@ -185,6 +185,6 @@ pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     if !tx.capabilities().column("wh_outbox", "emission_position") {
         return Ok(None);
     }
-    let find = statement(include_str!("../sql/doctor/unplaced_outbox.sql"));
+    let find = statement(sql!("service/doctor/unplaced_outbox.sql"));
     tx.row("look for outbox rows without a position", find).await.map(Some)
 }

@@ -3,11 +3,11 @@
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, Seen, on_dead_letters, sql};
+use super::filters::{self, Seen, on_dead_letters};
 use super::judged::Admitted;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::DeadLetterFilter;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, columns};
 
@@ -34,13 +34,17 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<(DuePlace, Decoded<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
-    let list =
-        filters::dead_letters(on_dead_letters!("dead_letters/due.sql"), filter, &Admitted::ANY, Seen::by(tx))
-            .bind(after.map(|(place, _)| place.due_at))
-            .bind(after.map(|(place, _)| place.dead_letter_id))
-            .bind(after.is_some_and(|(_, inclusive)| inclusive))
-            .bind(limit)
-            .bind(ERROR_TEXT)
-            .bind(tx.capabilities().recovery().follows_message);
+    let list = filters::dead_letters(
+        on_dead_letters!("service/dead_letters/due.sql"),
+        filter,
+        &Admitted::ANY,
+        Seen::by(tx),
+    )
+    .bind(after.map(|(place, _)| place.due_at))
+    .bind(after.map(|(place, _)| place.dead_letter_id))
+    .bind(after.is_some_and(|(_, inclusive)| inclusive))
+    .bind(limit)
+    .bind(ERROR_TEXT)
+    .bind(tx.capabilities().recovery().follows_message);
     tx.keyed("list the dead letters that are due", "dead_letter_id", list).await
 }

@@ -7,24 +7,17 @@ use sqlx::types::Json;
 use super::judged::Admitted;
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::glob::Glob;
-use crate::domain::instant::Instant;
-use crate::domain::json_path::WhereClause;
 use crate::domain::status::RecoveryStatus;
+use crate::domain::tools::glob::Glob;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::json_path::WhereClause;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
-
-/// A file of `sql/`.
-macro_rules! sql {
-    ($file:literal) => {
-        include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/sql/", $file))
-    };
-}
 
 /// A statement on the dead letters that pass a filter, of one file or several; its own parameters begin with $18.
 macro_rules! on_dead_letters {
     ($($file:literal),+) => {
-        concat!(sql!("dead_letters/passing.sql"), $(sql!($file)),+)
+        concat!(sql!("service/dead_letters/passing.sql"), $(sql!($file)),+)
     };
 }
 
@@ -34,8 +27,8 @@ macro_rules! on_dead_letters {
 macro_rules! on_inbox {
     ($split:expr, $($part:expr),+) => {
         match $split {
-            true => concat!(sql!("shapes/inbox_parted.sql"), $($part),+),
-            false => concat!(sql!("shapes/inbox_whole.sql"), $($part),+),
+            true => concat!(sql!("service/shapes/inbox_parted.sql"), $($part),+),
+            false => concat!(sql!("service/shapes/inbox_whole.sql"), $($part),+),
         }
     };
 }
@@ -44,8 +37,8 @@ macro_rules! on_inbox {
 macro_rules! on_events {
     ($apart:expr, $($part:expr),+) => {
         match $apart {
-            true => concat!(sql!("shapes/events_apart.sql"), $($part),+),
-            false => concat!(sql!("shapes/events_inline.sql"), $($part),+),
+            true => concat!(sql!("service/shapes/events_apart.sql"), $($part),+),
+            false => concat!(sql!("service/shapes/events_inline.sql"), $($part),+),
         }
     };
 }
@@ -55,7 +48,7 @@ macro_rules! on_any_dead_letters {
     ($kept:expr, $file:literal) => {
         match $kept {
             true => sql!($file),
-            false => concat!(sql!("shapes/no_dead_letters.sql"), sql!($file)),
+            false => concat!(sql!("service/shapes/no_dead_letters.sql"), sql!($file)),
         }
     };
 }
@@ -87,17 +80,17 @@ macro_rules! on_work_rows {
         concat!(
             $begin,
             "(",
-            sql!("work_rows/passing_outbox.sql"),
+            sql!("service/work_rows/passing_outbox.sql"),
             sql!($file),
             $(
                 ") UNION ALL (",
-                include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/sql/shapes/", $inbox, ".sql")),
-                sql!("work_rows/passing_inbox.sql"),
+                include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/service/shapes/", $inbox, ".sql")),
+                sql!("service/work_rows/passing_inbox.sql"),
                 sql!($file),
             )+
             ") UNION ALL (",
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/sql/shapes/", $events, ".sql")),
-            sql!("work_rows/passing_perspective.sql"),
+            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/service/shapes/", $events, ".sql")),
+            sql!("service/work_rows/passing_perspective.sql"),
             sql!($file),
             ")",
             $end
@@ -105,7 +98,7 @@ macro_rules! on_work_rows {
     };
 }
 
-pub(in crate::store) use {on_any_dead_letters, on_dead_letters, on_events, on_inbox, on_work_rows, sql};
+pub(in crate::store) use {on_any_dead_letters, on_dead_letters, on_events, on_inbox, on_work_rows};
 
 /// What a filter on dead letters goes by besides what it asks.
 #[derive(Clone, Copy, Debug)]

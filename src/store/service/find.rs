@@ -8,17 +8,17 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::filters::{on_events, on_inbox, sql};
-use crate::domain::instant::Instant;
+use super::filters::{on_events, on_inbox};
 use crate::domain::sought::{Document, Found, Sought};
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
 /// A statement on the next rows of a place.
 macro_rules! having {
     ($next:literal) => {
-        concat!(sql!($next), sql!("find/having.sql"))
+        concat!(sql!($next), sql!("service/find/having.sql"))
     };
 }
 
@@ -182,13 +182,13 @@ pub async fn search(tx: &mut ReadTx<'_>, place: Place, sought: &Sought, end: Clo
         Place::DeadLetters if !capabilities.dead_letters() => {
             return Ok(Searched { complete: true, ..Searched::default() });
         }
-        Place::DeadLetters => (on_events!(apart, having!("find/next_dead_letters.sql")), None),
-        Place::FailedOutbox => (having!("find/next_outbox.sql"), Some(true)),
-        Place::Outbox => (having!("find/next_outbox.sql"), Some(false)),
-        Place::FailedInbox => (on_inbox!(split, having!("find/next_inbox.sql")), Some(true)),
-        Place::Inbox => (on_inbox!(split, having!("find/next_inbox.sql")), Some(false)),
-        Place::FailedProjections => (on_events!(apart, having!("find/next_projections.sql")), None),
-        Place::Events => (on_events!(apart, having!("find/next_events.sql")), None),
+        Place::DeadLetters => (on_events!(apart, having!("service/find/next_dead_letters.sql")), None),
+        Place::FailedOutbox => (having!("service/find/next_outbox.sql"), Some(true)),
+        Place::Outbox => (having!("service/find/next_outbox.sql"), Some(false)),
+        Place::FailedInbox => (on_inbox!(split, having!("service/find/next_inbox.sql")), Some(true)),
+        Place::Inbox => (on_inbox!(split, having!("service/find/next_inbox.sql")), Some(false)),
+        Place::FailedProjections => (on_events!(apart, having!("service/find/next_projections.sql")), None),
+        Place::Events => (on_events!(apart, having!("service/find/next_events.sql")), None),
     };
     let mut searched = Searched::default();
     let (mut before, mut portion) = (Uuid::max(), FIRST);

@@ -20,10 +20,10 @@ pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<
     let find = match table {
         WorkTable::Outbox => {
             let grouped = tx.capabilities().grouped_rows_block();
-            statement(include_str!("../sql/followers/outbox.sql")).bind(of.to_vec()).bind(ROWS).bind(grouped)
+            statement(sql!("service/followers/outbox.sql")).bind(of.to_vec()).bind(ROWS).bind(grouped)
         }
         WorkTable::Perspective => {
-            statement(include_str!("../sql/followers/perspective.sql")).bind(of.to_vec()).bind(ROWS)
+            statement(sql!("service/followers/perspective.sql")).bind(of.to_vec()).bind(ROWS)
         }
         WorkTable::Inbox => return Ok(Some(Vec::new())),
     };

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::work_rows::RowKey;
 use crate::domain::diagnosis::{HeldBack, PartitionOwner, Partitions, RowFacts};
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read};
@@ -31,22 +31,22 @@ fn maps(tx: &ReadTx<'_>) -> bool {
 
 /// Asks for the outbox messages of the service that wait until their events are stamped: a [`HeldBack`].
 pub(super) fn unstamped(tx: &ReadTx<'_>) -> Inline {
-    Inline::new(if stamps(tx) { include_str!("../sql/streams/unstamped.sql") } else { "" })
+    Inline::new(if stamps(tx) { sql!("service/streams/unstamped.sql") } else { "" })
 }
 
 /// Asks who owns the partitions: [`Partitions`].
 pub(super) fn partitions(tx: &ReadTx<'_>) -> Inline {
-    Inline::new(if maps(tx) { include_str!("../sql/streams/partitions.sql") } else { "" })
+    Inline::new(if maps(tx) { sql!("service/streams/partitions.sql") } else { "" })
 }
 
 /// Asks until when outbox messages wait for their events to be stamped; see [`add`].
 pub(super) fn held(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
-    Inline::new(if stamps(tx) { include_str!("../sql/streams/held.sql") } else { "" }).ids(ids)
+    Inline::new(if stamps(tx) { sql!("service/streams/held.sql") } else { "" }).ids(ids)
 }
 
 /// Asks who owns the partitions of rows; see [`add`].
 pub(super) fn owners(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
-    Inline::new(if maps(tx) { include_str!("../sql/streams/partition_owners.sql") } else { "" }).ids(ids)
+    Inline::new(if maps(tx) { sql!("service/streams/partition_owners.sql") } else { "" }).ids(ids)
 }
 
 #[derive(FromRow)]

@@ -10,9 +10,9 @@ use uuid::Uuid;
 use super::bodies::StoredBody;
 use super::dead_letters::ERROR_TEXT;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::ids::parse_uuid;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::message;
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{Decoded, ReadTx, statement};
@@ -28,7 +28,7 @@ pub async fn of_messages(
     whole_errors: bool,
 ) -> Result<Vec<Decoded<Incarnation>>> {
     tx.capabilities().require_dead_letters()?;
-    let find = statement(include_str!("../sql/dead_letters/incarnations.sql"))
+    let find = statement(sql!("service/dead_letters/incarnations.sql"))
         .bind(ids.to_vec())
         .bind(ERROR_TEXT)
         .bind(whole_errors);
@@ -42,12 +42,12 @@ pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
     if !tx.capabilities().dead_letters() {
         return Inline::new("");
     }
-    Inline::new(include_str!("../sql/dead_letters/incarnations.sql")).ids(ids).int(ERROR_TEXT).flag(false)
+    Inline::new(sql!("service/dead_letters/incarnations.sql")).ids(ids).int(ERROR_TEXT).flag(false)
 }
 
 /// The envelopes of dead letters as they are stored.
 pub async fn envelopes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, StoredBody>> {
-    let find = statement(include_str!("../sql/dead_letters/envelopes.sql")).bind(ids.to_vec());
+    let find = statement(sql!("service/dead_letters/envelopes.sql")).bind(ids.to_vec());
     let bodies: Vec<StoredBody> = tx.rows("read the bodies", find).await?;
     Ok(bodies.into_iter().map(|body| (body.id, body)).collect())
 }
@@ -62,7 +62,7 @@ pub async fn stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<String>> {
     if !tx.capabilities().table("wh_stack_links") || !tx.capabilities().table("wh_stack_frames") {
         return Ok(Vec::new());
     }
-    let find = statement(include_str!("../sql/dead_letters/stack.sql")).bind(stack_id.to_owned());
+    let find = statement(sql!("service/dead_letters/stack.sql")).bind(stack_id.to_owned());
     let frames: Vec<Frame> = tx.rows("read the stack", find).await?;
     Ok(frames.into_iter().map(|frame| frame.frame).collect())
 }
@@ -102,11 +102,11 @@ struct Found {
 pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Elsewhere> {
     let doing = "look into the other schemas";
     let own = tx.capabilities().dead_letter_home().to_owned();
-    let homes: Vec<Home> = tx.rows(doing, statement(include_str!("../sql/dead_letters/homes.sql"))).await?;
+    let homes: Vec<Home> = tx.rows(doing, statement(sql!("service/dead_letters/homes.sql"))).await?;
     let mut elsewhere = Elsewhere::default();
     let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else { return Ok(elsewhere) };
     let enter = |schema: Option<String>| {
-        statement(include_str!("../sql/session/search_schema.sql")).bind(schema).bind(own_path.clone())
+        statement(sql!("service/session/search_schema.sql")).bind(schema).bind(own_path.clone())
     };
     for home in homes.into_iter().filter(|home| home.schema != own) {
         if !home.readable {
@@ -114,7 +114,7 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Elsewhere> {
             continue;
         }
         tx.raw_rows(doing, enter(Some(home.schema.clone()))).await?;
-        let find = statement(include_str!("../sql/dead_letters/elsewhere.sql")).bind(ids.to_vec());
+        let find = statement(sql!("service/dead_letters/elsewhere.sql")).bind(ids.to_vec());
         let found: Vec<Found> = tx.rows(doing, find).await?;
         tx.raw_rows(doing, enter(None)).await?;
         for found in found {

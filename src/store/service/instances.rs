@@ -34,8 +34,8 @@ pub(super) const DOING: &str = "list the instances";
 /// for that; the program has no rule of its own beside it.
 pub(in crate::store) fn ask(tx: &ReadTx<'_>) -> Inline {
     Inline::new(match tx.capabilities().function(RULE) {
-        true => include_str!("../sql/instances/alive_by_rule.sql"),
-        false => include_str!("../sql/instances/alive_by_signs.sql"),
+        true => sql!("service/instances/alive_by_rule.sql"),
+        false => sql!("service/instances/alive_by_signs.sql"),
     })
 }
 
@@ -60,6 +60,6 @@ struct Busy {
 /// # Errors
 /// What the database runs into.
 pub async fn others_work(tx: &mut ReadTx<'_>, lately: Duration) -> Result<bool> {
-    let ask = statement(include_str!("../sql/instances/others_work.sql")).bind(lately.as_secs_f64() * 1000.0);
+    let ask = statement(sql!("service/instances/others_work.sql")).bind(lately.as_secs_f64() * 1000.0);
     Ok(tx.row::<Busy>("see whether others work", ask).await?.others_work)
 }

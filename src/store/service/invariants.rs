@@ -10,12 +10,12 @@ use uuid::Uuid;
 
 use super::capabilities::Capabilities;
 use super::configured::{self, ConfiguredQuery};
-use super::filters::{on_inbox, sql};
+use super::filters::on_inbox;
 use super::{service_settings, streams};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::instant::Instant;
 use crate::domain::invariant::{BuiltIn, Invariant, Query, Violation, merged, violations};
 use crate::domain::message;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
@@ -109,32 +109,39 @@ async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<Looked> {
     let split = tx.capabilities().split_inbox();
     let one = |sql: &'static str| statement(sql).bind(MOST);
     match built_in {
-        BuiltIn::InboxWithoutState => found(tx, one(sql!("invariants/inbox_without_state.sql"))).await,
+        BuiltIn::InboxWithoutState => {
+            found(tx, one(sql!("service/invariants/inbox_without_state.sql"))).await
+        }
         BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
-        BuiltIn::DeadLetterInTwoPlaces => found(tx, one(sql!("invariants/in_two_places.sql"))).await,
+        BuiltIn::DeadLetterInTwoPlaces => found(tx, one(sql!("service/invariants/in_two_places.sql"))).await,
         BuiltIn::LeaseOfGoneInstance => {
             let held = streams::circumstances(tx).await?.looked_after();
-            let sql = on_inbox!(split, sql!("shapes/work.sql"), sql!("invariants/leases.sql"));
+            let sql =
+                on_inbox!(split, sql!("service/shapes/work.sql"), sql!("service/invariants/leases.sql"));
             found(tx, one(sql).bind(held)).await
         }
         BuiltIn::PerspectiveEventWithoutEvent => {
-            found(tx, one(sql!("invariants/perspective_event_without_event.sql"))).await
+            found(tx, one(sql!("service/invariants/perspective_event_without_event.sql"))).await
         }
         BuiltIn::ParkedPastUntil => {
             let service = tx.capabilities().service.clone();
-            let sql = on_inbox!(split, sql!("shapes/work.sql"), sql!("invariants/parked.sql"));
+            let sql =
+                on_inbox!(split, sql!("service/shapes/work.sql"), sql!("service/invariants/parked.sql"));
             found(tx, one(sql).bind(service)).await
         }
-        BuiltIn::TwoUnrecoveredIncarnations => found(tx, one(sql!("invariants/two_incarnations.sql"))).await,
+        BuiltIn::TwoUnrecoveredIncarnations => {
+            found(tx, one(sql!("service/invariants/two_incarnations.sql"))).await
+        }
         BuiltIn::PastCapWithoutError => {
-            let sql = on_inbox!(split, sql!("shapes/work.sql"), sql!("invariants/past_cap.sql"));
+            let sql =
+                on_inbox!(split, sql!("service/shapes/work.sql"), sql!("service/invariants/past_cap.sql"));
             found(tx, one(sql).bind(DEFAULT_MAX_ATTEMPTS)).await
         }
         BuiltIn::StreamBlockedForEver => blocked_for_ever(tx).await,
         BuiltIn::InboxAboutToBeDeleted => {
             let retention = service_settings::stuck_inbox_retention(tx).await?;
             let before = tx.now().saturating_sub(retention.saturating_sub(MARGIN.min(retention / 4)));
-            let sql = on_inbox!(split, sql!("invariants/deletion.sql"));
+            let sql = on_inbox!(split, sql!("service/invariants/deletion.sql"));
             found(tx, one(sql).bind(before).bind(retention.as_secs_f64())).await
         }
     }
@@ -155,7 +162,7 @@ struct Parked {
 /// What the guarantee is read from is written in several ways, so the rows are judged here.
 async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<Looked> {
     let grouped = tx.capabilities().grouped_rows_block();
-    let find = statement(sql!("invariants/blocked_for_ever.sql")).bind(MOST).bind(grouped);
+    let find = statement(sql!("service/invariants/blocked_for_ever.sql")).bind(MOST).bind(grouped);
     let parked: Vec<Parked> = tx.rows(DOING, find).await?;
     let read = parked.len();
     let once = parked.into_iter().filter(|row| message::at_most_once(&row.metadata.0).is_some());
@@ -183,24 +190,24 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<Looked> {
     let receptors = capabilities.column("wh_receptor_processing", "event_id");
     let mut lost = Looked::default();
     if capabilities.table("wh_perspective_cursors") {
-        lost = found(tx, statement(sql!("invariants/recovered_projection.sql")).bind(MOST)).await?;
+        lost = found(tx, statement(sql!("service/invariants/recovered_projection.sql")).bind(MOST)).await?;
     }
     if !associations {
         return Ok(lost);
     }
-    let handled: Vec<Text> = tx.rows(DOING, statement(sql!("invariants/handled.sql"))).await?;
+    let handled: Vec<Text> = tx.rows(DOING, statement(sql!("service/invariants/handled.sql"))).await?;
     let handled: Vec<String> = handled.into_iter().map(|row| row.text).collect();
     // Where nothing is registered, that says nothing of any type.
     if handled.is_empty() {
         return Ok(lost);
     }
-    let find = statement(sql!("invariants/recovered_inbox.sql")).bind(MOST).bind(handled);
+    let find = statement(sql!("service/invariants/recovered_inbox.sql")).bind(MOST).bind(handled);
     let gone: Vec<Recovered> = tx.rows(DOING, find).await?;
     lost.read = lost.read.max(gone.len());
     let mut ran = BTreeSet::<Uuid>::new();
     if let (true, Some(since)) = (receptors, gone.iter().map(|row| row.recovered_at).min()) {
         let ids: Vec<Uuid> = gone.iter().map(|row| row.message_id).collect();
-        let find = statement(sql!("outcomes/receptors.sql")).bind(ids).bind(since);
+        let find = statement(sql!("service/outcomes/receptors.sql")).bind(ids).bind(since);
         ran = tx.ids(DOING, find).await?;
     }
     let gone = gone.into_iter().filter(|row| !ran.contains(&row.message_id));

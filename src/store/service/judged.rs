@@ -12,14 +12,14 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, Seen, on_dead_letters, on_work_rows, sql};
+use super::filters::{self, Seen, on_dead_letters, on_work_rows};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::instant::Instant;
 use crate::domain::judgement::{Case, Judge, Judgement, Verdict};
 use crate::domain::message::at_most_once;
 use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
@@ -192,9 +192,9 @@ pub(in crate::store) async fn dead_letters(
 ) -> Result<(Admitted, Verdicts)> {
     let seen = Seen::by(tx);
     let cases = |sql, keys: Admitted| filters::dead_letters(sql, filter, &keys, seen);
-    let all = cases(on_dead_letters!("judged/dead_letters.sql"), Admitted::ANY);
-    let which = |keys| cases(on_dead_letters!("judged/which_dead_letters.sql"), keys);
-    let once = |keys| cases(on_dead_letters!("judged/once_dead_letters.sql"), keys);
+    let all = cases(on_dead_letters!("service/judged/dead_letters.sql"), Admitted::ANY);
+    let which = |keys| cases(on_dead_letters!("service/judged/which_dead_letters.sql"), keys);
+    let once = |keys| cases(on_dead_letters!("service/judged/once_dead_letters.sql"), keys);
     let found = judged(tx, Asked { filter: &filter.messages, counts }, true, all, (which, once)).await?;
     let admitted = found.admitted(&filter.messages);
     Ok((admitted, found.verdicts))
@@ -207,10 +207,10 @@ pub(in crate::store) async fn dead_letters(
 pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter) -> Result<Admitted> {
     let now = tx.now();
     let cases = |sql, keys: Admitted| filters::work_rows(sql, filter, &keys, now);
-    let all = cases(on_work_rows!(tx.capabilities(), "judged/work_rows.sql"), Admitted::ANY);
+    let all = cases(on_work_rows!(tx.capabilities(), "service/judged/work_rows.sql"), Admitted::ANY);
     let [which, once] = [
-        on_work_rows!(tx.capabilities(), "judged/which_work_rows.sql"),
-        on_work_rows!(tx.capabilities(), "judged/once_work_rows.sql"),
+        on_work_rows!(tx.capabilities(), "service/judged/which_work_rows.sql"),
+        on_work_rows!(tx.capabilities(), "service/judged/once_work_rows.sql"),
     ];
     let (which, once) = (|keys| cases(which, keys), |keys| cases(once, keys));
     let asked = Asked { filter: &filter.messages, counts: false };
@@ -324,9 +324,9 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Deaths> {
         deaths.0.entry(death.message_id).or_default().push(known);
     };
     let doing = "look for former deaths";
-    let there = Inline::new(sql!("judged/deaths.sql")).ids(messages);
+    let there = Inline::new(sql!("service/judged/deaths.sql")).ids(messages);
     let gone = match tx.capabilities().operations_readable {
-        true => Inline::new(sql!("replay/former_deaths.sql"))
+        true => Inline::new(sql!("service/replay/former_deaths.sql"))
             .ids(messages)
             .name(&tx.capabilities().service)
             .int(ERROR_TEXT),
@@ -395,7 +395,7 @@ pub async fn note_guarantees(tx: &mut ReadTx<'_>, judge: &Judge, subjects: &mut 
     if asked.is_empty() {
         return Ok(());
     }
-    let look = statement(sql!("judged/schedules.sql")).bind(asked);
+    let look = statement(sql!("service/judged/schedules.sql")).bind(asked);
     let found: Vec<Occurrence> = tx.rows("look for what may run once only", look).await?;
     let once: BTreeSet<Uuid> = found.iter().filter(|one| one.runs_once()).map(|one| one.id).collect();
     for subject in subjects.iter_mut().filter(|one| one.dead_letter_id.is_some_and(|id| once.contains(&id))) {

@@ -8,8 +8,8 @@ use uuid::Uuid;
 
 use super::bodies::StoredBody;
 use super::{bodies, incarnations, instances, work_rows};
-use crate::domain::ids::parse_uuid;
 use crate::domain::incarnation::Incarnation;
+use crate::domain::tools::ids::parse_uuid;
 use crate::domain::trace::{Cursor, MessageTrace, Schedule};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -92,7 +92,7 @@ async fn message_of(
     if !unreadable.contains(&id) {
         return Ok(id);
     }
-    let find = statement(include_str!("../sql/messages/resolve.sql")).bind(id);
+    let find = statement(sql!("service/messages/resolve.sql")).bind(id);
     let message: Vec<Uuid> = tx.ids("find the dead letter", find).await?;
     Ok(message.first().copied().unwrap_or(id))
 }
@@ -133,11 +133,10 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
         return Ok(Vec::new());
     };
     let (doing, stream, id) = ("find the projections of the event", event.stream_id, event.event_id);
-    let find = statement(include_str!("../sql/messages/projections.sql")).bind(stream).bind(id);
+    let find = statement(sql!("service/messages/projections.sql")).bind(stream).bind(id);
     let mut ids: BTreeSet<Uuid> = tx.ids(doing, find).await?;
     if tx.capabilities().dead_letters() {
-        let find =
-            statement(include_str!("../sql/messages/projection_dead_letters.sql")).bind(stream).bind(id);
+        let find = statement(sql!("service/messages/projection_dead_letters.sql")).bind(stream).bind(id);
         ids.extend(tx.ids::<Vec<_>>(doing, find).await?);
     }
     Ok(ids.into_iter().collect())
@@ -152,9 +151,8 @@ async fn cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     let work = trace.work.iter().filter_map(|row| row.perspective_name.clone());
     let dead = trace.dead.iter().filter_map(|row| row.letter.perspective_name.clone());
     let named: Vec<String> = work.chain(dead).collect();
-    let find = statement(include_str!("../sql/messages/cursors.sql"))
-        .bind(stream)
-        .bind((!is_event).then_some(named));
+    let find =
+        statement(sql!("service/messages/cursors.sql")).bind(stream).bind((!is_event).then_some(named));
     trace.cursors = tx.rows("find the projections' cursors", find).await?;
     Ok(())
 }
@@ -164,7 +162,7 @@ async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     let guarded = guarded.or_else(|| trace.dead.iter().find_map(|row| row.at_most_once.as_deref()));
     let id = trace.runs.first().map(|run| run.schedule_id).or_else(|| parse_uuid(guarded?).ok());
     let Some(id) = id.filter(|_| tx.capabilities().table("wh_schedules")) else { return Ok(()) };
-    let find = statement(include_str!("../sql/messages/schedule.sql")).bind(id);
+    let find = statement(sql!("service/messages/schedule.sql")).bind(id);
     trace.schedule = tx.optional("find the schedule", find).await?;
     Ok(())
 }
@@ -178,7 +176,7 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, limit: i64) -> R
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());
     }
-    let find = statement(include_str!("../sql/operations/messages_of.sql")).bind(operation).bind(limit);
+    let find = statement(sql!("service/operations/messages_of.sql")).bind(operation).bind(limit);
     tx.ids("find the messages of the operation", find).await
 }
 

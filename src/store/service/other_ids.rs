@@ -33,14 +33,14 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
     let among = |there: bool, sql| if there { Inline::new(sql).ids(ids) } else { Inline::new("") };
     let doing = "look for what the ids are";
     let questions = [
-        among(true, include_str!("../sql/other_ids/messages.sql")),
-        among(true, include_str!("../sql/other_ids/events.sql")),
-        among(true, include_str!("../sql/other_ids/streams.sql")),
-        among(there.dead_letters(), include_str!("../sql/other_ids/dead_letter_streams.sql")),
-        among(there.operations_readable, include_str!("../sql/other_ids/operations.sql")),
-        among(there.table("wh_schedules"), include_str!("../sql/other_ids/schedules.sql")),
+        among(true, sql!("service/other_ids/messages.sql")),
+        among(true, sql!("service/other_ids/events.sql")),
+        among(true, sql!("service/other_ids/streams.sql")),
+        among(there.dead_letters(), sql!("service/other_ids/dead_letter_streams.sql")),
+        among(there.operations_readable, sql!("service/other_ids/operations.sql")),
+        among(there.table("wh_schedules"), sql!("service/other_ids/schedules.sql")),
         instances::ask(tx),
-        among(there.operations_readable, include_str!("../sql/other_ids/recorded.sql")).name(&there.service),
+        among(there.operations_readable, sql!("service/other_ids/recorded.sql")).name(&there.service),
     ];
     let [messages, events, streams, dead_letter_streams, operations, schedules, instances, recorded] =
         tx.batch(doing, questions).await?;

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use sqlx::FromRow;
 
-use super::filters::{on_inbox, sql};
-use crate::domain::instant::Instant;
+use super::filters::on_inbox;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
@@ -60,12 +60,14 @@ pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Inline; 3] {
     let split = tx.capabilities().split_inbox();
     let count = |table: WorkTable| {
         let sql = match table {
-            WorkTable::Outbox => concat!(sql!("overview/rows_outbox.sql"), sql!("overview/counts.sql")),
+            WorkTable::Outbox => {
+                concat!(sql!("service/overview/rows_outbox.sql"), sql!("service/overview/counts.sql"))
+            }
             WorkTable::Inbox => {
-                on_inbox!(split, sql!("overview/rows_inbox.sql"), sql!("overview/counts.sql"))
+                on_inbox!(split, sql!("service/overview/rows_inbox.sql"), sql!("service/overview/counts.sql"))
             }
             WorkTable::Perspective => {
-                concat!(sql!("overview/rows_perspective.sql"), sql!("overview/counts.sql"))
+                concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/overview/counts.sql"))
             }
         };
         Inline::new(sql).int(min_attempts)

@@ -3,7 +3,7 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
@@ -57,13 +57,13 @@ const DOING: &str = "look up who parked the rows";
 
 /// The question of [`latest`].
 pub(super) fn ask_latest(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Inline {
-    ask(tx, include_str!("../sql/parks/latest.sql"), message_ids)
+    ask(tx, sql!("service/parks/latest.sql"), message_ids)
 }
 
 /// Asks whether there is anything for [`latest`] to find, to be asked together with others: a row if one of these
 /// messages was ever changed by an operation of ours.
 pub(super) fn ask_changed(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Inline {
-    ask(tx, include_str!("../sql/parks/changed.sql"), message_ids)
+    ask(tx, sql!("service/parks/changed.sql"), message_ids)
 }
 
 fn ask(tx: &ReadTx<'_>, sql: &'static str, message_ids: &[Uuid]) -> Inline {

@@ -5,14 +5,14 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, on_work_rows, sql};
+use super::filters::{self, on_work_rows};
 use super::judged::{self, Admitted};
 use super::work_rows;
 use crate::domain::filter::WorkFilter;
 use crate::domain::histogram::age_bounds;
-use crate::domain::instant::Instant;
 use crate::domain::order::CandidateOrder;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, read_keyed};
@@ -71,9 +71,9 @@ pub async fn list(
 ) -> Result<Vec<Candidate>> {
     let by_attempts = candidates.order == CandidateOrder::Attempts;
     let sql = if by_attempts {
-        on_work_rows!(tx.capabilities(), "poison/list.sql")
+        on_work_rows!(tx.capabilities(), "service/poison/list.sql")
     } else {
-        on_work_rows!(tx.capabilities(), "poison/list_by_time.sql")
+        on_work_rows!(tx.capabilities(), "service/poison/list_by_time.sql")
     };
     let doing = "list the poison candidates";
     if by_attempts
@@ -177,7 +177,7 @@ pub async fn count(
     by: CountBy,
     mut take: impl FnMut(Counted),
 ) -> Result<()> {
-    let sql = on_work_rows!(tx.capabilities(), "poison/histogram.sql");
+    let sql = on_work_rows!(tx.capabilities(), "service/poison/histogram.sql");
     let admitted = judged::work_rows(tx, filter).await?;
     let count = filters::work_rows(sql, filter, &admitted, tx.now())
         .bind(by.word())

@@ -167,7 +167,7 @@ pub async fn needed(tx: &mut ReadTx<'_>) -> Result<Vec<Privilege>> {
         needs.iter().map(pick).collect::<Vec<_>>()
     };
     let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
-    let needed = statement(include_str!("../sql/privileges/needed.sql"))
+    let needed = statement(sql!("service/privileges/needed.sql"))
         .bind(service)
         .bind(shared)
         .bind(column(|need| need.0))
@@ -200,7 +200,7 @@ struct Role {
 /// The GRANT statements without which the role of the session cannot do what a verb does.
 pub async fn missing(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
     let Role { role } =
-        tx.row("ask who is connected", statement(include_str!("../sql/privileges/role.sql"))).await?;
+        tx.row("ask who is connected", statement(sql!("service/privileges/role.sql"))).await?;
     let needed = needed(tx).await?;
     let lacking = needed.iter().filter(|one| !one.held && [verb, "read", "audit"].contains(&&*one.verb));
     let mut objects: Vec<(String, String, Vec<&str>)> = Vec::new();

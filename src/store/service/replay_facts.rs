@@ -8,11 +8,10 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{on_events, sql};
+use super::filters::on_events;
 use super::instances;
 use super::replay_owners::{Found, with_records};
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::instant::Instant;
 use crate::domain::message;
 use crate::domain::replay::facts::{Before, Body, Details, Event, Habits};
 use crate::domain::replay::held::held;
@@ -20,6 +19,7 @@ use crate::domain::replay::order::{Cursor, Later};
 use crate::domain::replay::ownership::Owner;
 use crate::domain::replay::placement::Neighbours;
 use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, statement};
 
@@ -58,7 +58,7 @@ pub async fn details(
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, Details>, BTreeMap<Uuid, String>)> {
     let image = |id: &Uuid| found.images.get(id).copied();
-    let ask = statement(with_records!(tx, "replay/details.sql"))
+    let ask = statement(with_records!(tx, "service/replay/details.sql"))
         .bind(ids.to_vec())
         .bind(ids.iter().map(|id| image(id).map(|(operation, _)| operation)).collect::<Vec<_>>())
         .bind(ids.iter().map(|id| image(id).map(|(_, ordinal)| ordinal)).collect::<Vec<_>>())
@@ -134,7 +134,7 @@ async fn bodies(tx: &mut ReadTx<'_>, found: &Found, details: &mut BTreeMap<Uuid,
     if lacking.is_empty() {
         return Ok(());
     }
-    let ask = statement(on_events!(tx.capabilities().event_bodies(), sql!("replay/event_body.sql")))
+    let ask = statement(on_events!(tx.capabilities().event_bodies(), sql!("service/replay/event_body.sql")))
         .bind(lacking.keys().copied().collect::<Vec<_>>());
     for event in tx.ids::<Vec<_>>("look for the bodies", ask).await? {
         if let Some(known) = lacking.get(&event).and_then(|id| details.get_mut(id)) {
@@ -208,7 +208,7 @@ pub async fn surroundings(tx: &mut ReadTx<'_>, found: &Found, ids: &[Uuid]) -> R
     if !outbox.is_empty() {
         let streams: BTreeSet<Uuid> = outbox.iter().filter_map(|letter| letter.stream_id).collect();
         let scan = !tx.capabilities().outbox_stream_index();
-        let ask = statement(include_str!("../sql/replay/outbox_neighbours.sql"))
+        let ask = statement(sql!("service/replay/outbox_neighbours.sql"))
             .bind(ids(&outbox))
             .bind(live.clone())
             .bind(scan)
@@ -240,10 +240,7 @@ pub async fn surroundings(tx: &mut ReadTx<'_>, found: &Found, ids: &[Uuid]) -> R
     if !perspective.is_empty() {
         let perspective = ids(&perspective);
         let events: Vec<Option<Uuid>> = perspective.iter().map(|id| found.events.get(id).copied()).collect();
-        let ask = statement(include_str!("../sql/replay/later_items.sql"))
-            .bind(perspective)
-            .bind(events)
-            .bind(live);
+        let ask = statement(sql!("service/replay/later_items.sql")).bind(perspective).bind(events).bind(live);
         for row in tx.rows::<LaterRow>(doing, ask).await? {
             let later = Later { leased: row.leased, waits: row.waits, ..Later::default() };
             known.later.insert(row.dead_letter_id, later);
@@ -263,13 +260,13 @@ pub async fn habits(tx: &mut ReadTx<'_>, types: &BTreeSet<String>) -> Result<BTr
     if types.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let ask = statement(include_str!("../sql/replay/habits.sql"))
+    let ask = statement(sql!("service/replay/habits.sql"))
         .bind(types.iter().cloned().collect::<Vec<_>>())
         .bind(SAMPLE);
     let mut rows: Vec<HabitsRow> = tx.rows("learn what rows of the type carry", ask).await?;
     if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
-        let ask = statement(include_str!("../sql/replay/projected.sql"))
-            .bind(types.iter().cloned().collect::<Vec<_>>());
+        let ask =
+            statement(sql!("service/replay/projected.sql")).bind(types.iter().cloned().collect::<Vec<_>>());
         rows.extend(tx.rows::<HabitsRow>("learn which types are events", ask).await?);
     }
     Ok(rows.into_iter().map(|row| (row.message_type, Habits { is_event: row.is_event })).collect())
@@ -292,7 +289,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, found: &Found, ids: &[Uuid]) -> Result<
         of_message.entry(candidate.letter.source_id).or_default().push(&candidate.letter);
     }
     let messages: Vec<Uuid> = of_message.keys().copied().collect();
-    let ask = statement(sql!("replay/former_deaths.sql"))
+    let ask = statement(sql!("service/replay/former_deaths.sql"))
         .bind(messages)
         .bind(tx.capabilities().service.clone())
         .bind(ERROR_TEXT);
@@ -346,7 +343,7 @@ struct ErrorText {
 /// # Errors
 /// What the database runs into.
 pub async fn error_texts(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<BTreeMap<Uuid, String>> {
-    let ask = statement(include_str!("../sql/replay/error_texts.sql")).bind(ids).bind(ERROR_TEXT);
+    let ask = statement(sql!("service/replay/error_texts.sql")).bind(ids).bind(ERROR_TEXT);
     let found: Vec<ErrorText> = tx.rows("read the errors", ask).await?;
     Ok(found.into_iter().filter_map(|row| Some((row.id, row.text?))).collect())
 }
@@ -360,7 +357,7 @@ async fn errors(
     if ids.is_empty() {
         return Ok(errors);
     }
-    let ask = statement(include_str!("../sql/replay/error_texts.sql")).bind(ids).bind(ERROR_TEXT);
+    let ask = statement(sql!("service/replay/error_texts.sql")).bind(ids).bind(ERROR_TEXT);
     tx.each("compare the errors", ask, |row: ErrorText| {
         errors.insert(row.id, row.text.as_deref().map(signature));
     })

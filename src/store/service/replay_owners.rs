@@ -7,12 +7,11 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::dead_letters::{self, UnreadableLetter};
-use super::filters::sql;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::instant::Instant;
 use crate::domain::replay::choice::Candidate;
 use crate::domain::replay::ownership::Evidence;
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -20,8 +19,8 @@ use crate::store::postgres::read::{ReadTx, statement};
 macro_rules! with_records {
     ($tx:expr, $file:literal) => {
         match $tx.capabilities().operator_schema {
-            true => concat!(sql!("replay/records.sql"), sql!($file)),
-            false => concat!(sql!("replay/records_missing.sql"), sql!($file)),
+            true => concat!(sql!("service/replay/records.sql"), sql!($file)),
+            false => concat!(sql!("service/replay/records_missing.sql"), sql!($file)),
         }
     };
 }
@@ -114,7 +113,7 @@ async fn here(
         return Ok(evidence);
     }
     let doing = "learn whose the dead letters are";
-    let ask = statement(with_records!(tx, "replay/evidence.sql")).bind(ids.clone());
+    let ask = statement(with_records!(tx, "service/replay/evidence.sql")).bind(ids.clone());
     for row in tx.rows::<EvidenceRow>(doing, ask).await? {
         if let (Some(operation), Some(ordinal)) = (row.operation_id, row.ordinal) {
             found.images.insert(row.dead_letter_id, (operation, ordinal));
@@ -134,14 +133,14 @@ async fn here(
     }
     if tx.capabilities().table("wh_instance_evictions") {
         let movers: Vec<Uuid> = letters.iter().filter_map(|letter| letter.dead_lettered_by).collect();
-        let ask = statement(include_str!("../sql/replay/evicted.sql")).bind(movers);
+        let ask = statement(sql!("service/replay/evicted.sql")).bind(movers);
         let evicted: BTreeSet<Uuid> = tx.ids(doing, ask).await?;
         for letter in letters.iter().filter(|l| l.dead_lettered_by.is_some_and(|by| evicted.contains(&by))) {
             evidence.entry(letter.dead_letter_id).or_default().mover_here = true;
         }
     }
     if tx.capabilities().table("wh_message_associations") && tx.capabilities().table("wh_service_config") {
-        let ask = statement(include_str!("../sql/replay/associated.sql")).bind(ids);
+        let ask = statement(sql!("service/replay/associated.sql")).bind(ids);
         for letter in tx.ids::<Vec<_>>(doing, ask).await? {
             evidence.entry(letter).or_default().traces_here.push("its type is registered for this service");
         }
@@ -184,16 +183,15 @@ async fn elsewhere(
     if letters.is_empty() || (others.is_empty() && !public_may_have_copies) {
         return Ok(());
     }
-    let ask =
-        statement(include_str!("../sql/replay/elsewhere.sql")).bind(others).bind(public_may_have_copies);
+    let ask = statement(sql!("service/replay/elsewhere.sql")).bind(others).bind(public_may_have_copies);
     for schema in tx.rows::<Elsewhere>("look for other services", ask).await? {
         if !(schema.dead_letters || schema.service && schema.traces) {
             continue;
         }
-        let look = statement(include_str!("../sql/replay/look_into.sql")).bind(schema.schema.clone());
+        let look = statement(sql!("service/replay/look_into.sql")).bind(schema.schema.clone());
         let before: Path = tx.row("look into another service", look).await?;
         look_into(tx, &schema, letters, events, evidence).await?;
-        let look = statement(include_str!("../sql/replay/look_back.sql")).bind(before.path);
+        let look = statement(sql!("service/replay/look_back.sql")).bind(before.path);
         let _: Path = tx.row("look back", look).await?;
     }
     Ok(())
@@ -216,7 +214,7 @@ async fn look_into(
             "wh_perspective_events" => events.get(&letter.dead_letter_id).copied(),
             _ => Some(letter.source_id),
         };
-        let ask = statement(include_str!("../sql/replay/traces_elsewhere.sql"))
+        let ask = statement(sql!("service/replay/traces_elsewhere.sql"))
             .bind(ids.clone())
             .bind(letters.iter().map(|letter| letter.dead_lettered_by).collect::<Vec<_>>())
             .bind(letters.iter().map(inbox).collect::<Vec<_>>())
@@ -232,7 +230,7 @@ async fn look_into(
         }
     }
     if schema.dead_letters {
-        let ask = statement(include_str!("../sql/replay/copies_elsewhere.sql")).bind(ids);
+        let ask = statement(sql!("service/replay/copies_elsewhere.sql")).bind(ids);
         for letter in tx.ids::<Vec<_>>(doing, ask).await? {
             evidence.entry(letter).or_default().copies.push(schema.schema.clone());
         }

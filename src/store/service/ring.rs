@@ -52,9 +52,9 @@ pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uu
     let named = !tx.capabilities().table("wh_partition_ownership");
     let owners = match owned.is_empty() || !named {
         true => Inline::new(""),
-        false => Inline::new(include_str!("../sql/ring/owners.sql")).name(table.name()).ids(&owned),
+        false => Inline::new(sql!("service/ring/owners.sql")).name(table.name()).ids(&owned),
     };
-    let any_unowned = Inline::new(include_str!("../sql/ring/any_unowned.sql")).ids(&owned).ids(&live);
+    let any_unowned = Inline::new(sql!("service/ring/any_unowned.sql")).ids(&owned).ids(&live);
     let [_, any_unowned] = tx.batch(doing, [owners, any_unowned]).await?;
     if live.is_empty() {
         return Ok(Rung::Nobody);
@@ -79,16 +79,14 @@ pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &str) -> Result<usize> {
 pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limits) {
     if committed.capabilities().function("ring_doorbells") {
         committed.settle_again(limits);
-        let _ = committed
-            .batch("send the queued rings", [Inline::new(include_str!("../sql/ring/queued.sql"))])
-            .await;
+        let _ =
+            committed.batch("send the queued rings", [Inline::new(sql!("service/ring/queued.sql"))]).await;
     }
 }
 
 async fn ring(tx: &mut AuditedTx<'_>, payload: &str, instances: &[Uuid]) -> Result<()> {
-    let ring = statement(include_str!("../sql/ring/instances.sql"))
-        .bind(payload.to_owned())
-        .bind(instances.to_vec());
+    let ring =
+        statement(sql!("service/ring/instances.sql")).bind(payload.to_owned()).bind(instances.to_vec());
     tx.execute("ring the instances", ring).await.map(drop)
 }
 

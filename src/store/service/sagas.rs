@@ -8,11 +8,11 @@ use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, FromRow};
 
 use super::configured::{self, ConfiguredQuery, within};
-use crate::domain::ids::parse_uuid;
 use crate::domain::saga::call::Answer;
 use crate::domain::saga::row::parse_flag;
 use crate::domain::saga::steps::Step;
 use crate::domain::saga::{Definition, Row, Saga};
+use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 
@@ -87,12 +87,12 @@ async fn apart<T>(
     query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
 ) -> Result<Result<T>> {
     let doing = "look at the sagas";
-    tx.control(doing, include_str!("../sql/sagas/apart.sql")).await?;
+    tx.control(doing, sql!("service/sagas/apart.sql")).await?;
     let found = query(tx).await;
     match found {
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
         found => {
-            tx.control(doing, include_str!("../sql/session/within_end.sql")).await?;
+            tx.control(doing, sql!("postgres/session/within_end.sql")).await?;
             Ok(found)
         }
     }
@@ -153,19 +153,19 @@ async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String
     struct Type {
         name: String,
     }
-    let sql = within(include_str!("../sql/sagas/id_type.sql"), query);
+    let sql = within(sql!("service/sagas/id_type.sql"), query);
     Ok(tx.row::<Type>(doing, sqlx::query(AssertSqlSafe(sql)).persistent(false)).await?.name)
 }
 
 /// What compares ids with a column of a type, and which ids can be of it at all.
 fn among(id_type: &str) -> (&'static str, fn(&str) -> bool) {
     match id_type {
-        "uuid" => (include_str!("../sql/sagas/among_uuids.sql"), |id| parse_uuid(id).is_ok()),
+        "uuid" => (sql!("service/sagas/among_uuids.sql"), |id| parse_uuid(id).is_ok()),
         "smallint" | "integer" | "bigint" => {
-            (include_str!("../sql/sagas/among_numbers.sql"), |id| id.parse::<i64>().is_ok())
+            (sql!("service/sagas/among_numbers.sql"), |id| id.parse::<i64>().is_ok())
         }
-        "text" | "character varying" => (include_str!("../sql/sagas/among_texts.sql"), |_| true),
-        _ => (include_str!("../sql/sagas/among_others.sql"), |_| true),
+        "text" | "character varying" => (sql!("service/sagas/among_texts.sql"), |_| true),
+        _ => (sql!("service/sagas/among_others.sql"), |_| true),
     }
 }
 

@@ -27,7 +27,7 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     if !tx.capabilities().table("wh_settings") {
         return Ok(days(STUCK_INBOX_RETENTION_DAYS));
     }
-    let find = statement(include_str!("../sql/settings/value.sql")).bind(INBOX_RETENTION);
+    let find = statement(sql!("service/settings/value.sql")).bind(INBOX_RETENTION);
     let setting: Option<Setting> = tx.optional("read the service's settings", find).await?;
     let Some(Setting { value }) = setting else { return Ok(days(STUCK_INBOX_RETENTION_DAYS)) };
     value.trim().parse().map(days).map_err(|_| {

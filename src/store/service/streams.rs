@@ -22,12 +22,12 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use super::filters::{on_any_dead_letters, on_inbox, sql};
+use super::filters::{on_any_dead_letters, on_inbox};
 use super::writes::promotion;
 use super::{hindrances, instances};
 use crate::domain::diagnosis::{Circumstances, Counts, InstanceFacts, Lane, LaneFacts, Promotion, RowFacts};
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read, read_ids};
@@ -139,25 +139,25 @@ const LOOKING: &str = "look at the stream";
 /// What is to be asked of a stream at first: what is known of it, and the lanes of each table as far as indexes find them.
 fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Inline; 4] {
     let capabilities = tx.capabilities();
-    let known = on_any_dead_letters!(capabilities.dead_letters(), "streams/known.sql");
+    let known = on_any_dead_letters!(capabilities.dead_letters(), "service/streams/known.sql");
     let grouped = capabilities.grouped_rows_block();
     let outbox = if capabilities.outbox_stream_index() {
-        by_stream(include_str!("../sql/streams/outbox_lane.sql"), stream).flag(false).flag(grouped)
+        by_stream(sql!("service/streams/outbox_lane.sql"), stream).flag(false).flag(grouped)
     } else {
-        by_stream(include_str!("../sql/streams/outbox_scheduled.sql"), stream).flag(grouped)
+        by_stream(sql!("service/streams/outbox_scheduled.sql"), stream).flag(grouped)
     };
     let inbox = match capabilities.split_inbox() {
         true => inbox_lane(true),
-        false => include_str!("../sql/streams/inbox_scheduled.sql"),
+        false => sql!("service/streams/inbox_scheduled.sql"),
     };
-    let perspective = include_str!("../sql/streams/perspective_lanes.sql");
+    let perspective = sql!("service/streams/perspective_lanes.sql");
     let [known, inbox, perspective] =
         [known, inbox, perspective].map(|sql| by_stream(sql, stream).flag(false));
     [known, outbox, inbox, perspective]
 }
 
 const fn inbox_lane(split: bool) -> &'static str {
-    on_inbox!(split, sql!("streams/inbox_lane.sql"))
+    on_inbox!(split, sql!("service/streams/inbox_lane.sql"))
 }
 
 impl Look {
@@ -208,7 +208,7 @@ const HOLDERS: &str = "see who owns streams";
 /// Asks who owns streams, which matters to inbox rows without one where the inbox is split (facts §4).
 fn holders(tx: &ReadTx<'_>) -> Inline {
     let matters = tx.capabilities().split_inbox();
-    Inline::new(if matters { include_str!("../sql/streams/stream_holders.sql") } else { "" })
+    Inline::new(if matters { sql!("service/streams/stream_holders.sql") } else { "" })
 }
 
 const HOGS: &str = "look for what keeps the inbox from being claimed";
@@ -216,7 +216,7 @@ const HOGS: &str = "look for what keeps the inbox from being claimed";
 /// Asks for inbox rows that keep others from being claimed, which only a split inbox knows (facts §4).
 fn hogs(tx: &ReadTx<'_>) -> Inline {
     let matters = tx.capabilities().split_inbox();
-    Inline::new(if matters { include_str!("../sql/streams/hogs.sql") } else { "" })
+    Inline::new(if matters { sql!("service/streams/hogs.sql") } else { "" })
 }
 
 fn around(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {
@@ -260,7 +260,7 @@ async fn examine_stream(
     if !tx.capabilities().outbox_stream_index() {
         scans.push((
             WorkTable::Outbox,
-            by_stream(include_str!("../sql/streams/outbox_lane.sql"), stream)
+            by_stream(sql!("service/streams/outbox_lane.sql"), stream)
                 .flag(true)
                 .flag(tx.capabilities().grouped_rows_block()),
         ));

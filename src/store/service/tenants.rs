@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::{self, Seen, on_dead_letters, sql};
+use super::filters::{self, Seen, on_dead_letters};
 use super::judged;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::Group;
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
@@ -34,7 +34,7 @@ pub async fn count(
 ) -> Result<()> {
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    let sql = on_dead_letters!("dead_letters/tenants.sql");
+    let sql = on_dead_letters!("service/dead_letters/tenants.sql");
     let count = filters::dead_letters(sql, filter, &admitted, Seen::by(tx)).bind(None::<Vec<Uuid>>);
     tx.each("count the dead letters by tenant", count, |row: Row| {
         let Row { tenant: key, count, oldest, newest, .. } = row;
@@ -52,7 +52,7 @@ pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, 
         return Ok(BTreeMap::new());
     }
     let doing = "look for the tenants";
-    let look = Inline::new(on_dead_letters!("dead_letters/tenants.sql")).nulls(17).ids(letters);
+    let look = Inline::new(on_dead_letters!("service/dead_letters/tenants.sql")).nulls(17).ids(letters);
     let [rows] = tx.batch(doing, [look]).await?;
     let rows: Vec<Row> = read(doing, &rows)?;
     Ok(rows.into_iter().filter_map(|row| row.id.zip(row.tenant)).collect())

@@ -4,7 +4,7 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -34,7 +34,7 @@ pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount
         return Ok(None);
     }
     let service = tx.capabilities().service.clone();
-    let count = statement(include_str!("../sql/vitals/operations.sql")).bind(service);
+    let count = statement(sql!("service/vitals/operations.sql")).bind(service);
     tx.rows("count the operations", count).await.map(Some)
 }
 
@@ -72,7 +72,7 @@ pub async fn open_operations(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<V
         return Ok(None);
     }
     let service = tx.capabilities().service.clone();
-    let list = statement(include_str!("../sql/vitals/open_operations.sql")).bind(service).bind(limit);
+    let list = statement(sql!("service/vitals/open_operations.sql")).bind(service).bind(limit);
     tx.rows("look at the operations", list).await.map(Some)
 }
 
@@ -94,6 +94,6 @@ pub struct Counter {
 pub async fn counters(tx: &mut ReadTx<'_>) -> Result<Vec<Counter>> {
     let service = tx.capabilities().service.clone();
     let home = tx.capabilities().dead_letter_home().to_owned();
-    let count = statement(include_str!("../sql/vitals/counters.sql")).bind(service).bind(home);
+    let count = statement(sql!("service/vitals/counters.sql")).bind(service).bind(home);
     tx.rows("look at the server's counters", count).await
 }

@@ -8,7 +8,7 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::columns::Written;
-use super::filters::{on_inbox, sql};
+use super::filters::on_inbox;
 use super::writes::rows;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::message;
@@ -50,7 +50,7 @@ pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
 }
 
 fn by_id_sql(tx: &ReadTx<'_>) -> &'static str {
-    on_inbox!(tx.capabilities().split_inbox(), sql!("work_rows/by_id.sql"))
+    on_inbox!(tx.capabilities().split_inbox(), sql!("service/work_rows/by_id.sql"))
 }
 
 /// Locks rows of one table, in the order of their streams. `wait`: for as long as the lock timeout
@@ -72,7 +72,7 @@ pub async fn record_before(
     ids: &[Uuid],
 ) -> Result<()> {
     let halves = table == WorkTable::Inbox && tx.capabilities().split_inbox();
-    let sql = if halves { sql!("rows/record_inbox.sql") } else { sql!("rows/record.sql") };
+    let sql = if halves { sql!("service/rows/record_inbox.sql") } else { sql!("service/rows/record.sql") };
     let sql = Written::on(sql, table.wh_name());
     let record = sql.statement().bind(tx.operation_id()).bind(ordinals.to_vec()).bind(ids.to_vec());
     tx.execute("record the rows as they were", record.bind(table.name())).await.map(drop)

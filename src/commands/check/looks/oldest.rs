@@ -2,8 +2,8 @@
 
 use super::{Look, Measure, Seen, Sight};
 use crate::domain::check::Value;
-use crate::domain::duration::{coarse, exact};
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::duration::{coarse, exact};
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::overview;

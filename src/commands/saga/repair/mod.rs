@@ -18,12 +18,12 @@ use super::ask::Questions;
 use crate::changes;
 use crate::context::Context;
 use crate::domain::change::Outcome;
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
 use crate::domain::saga::Standing;
 use crate::domain::saga::repair::{
     Effect, Key, Known, Next, Proposal, Repair, Result as Judged, State, Told, is_late, judge,
 };
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::store::postgres::named_lock::Attempt;

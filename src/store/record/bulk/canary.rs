@@ -11,7 +11,7 @@ use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::postgres::session::Store;
 use crate::store::service::dead_letters::ERROR_TEXT;
-use crate::store::service::filters::{on_inbox, sql};
+use crate::store::service::filters::on_inbox;
 
 #[derive(FromRow)]
 struct Candidate {
@@ -40,7 +40,7 @@ pub struct Canary {
 pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> {
     let count = count as usize;
     let mut by_signature: BTreeMap<Option<ErrorSignature>, Vec<i32>> = BTreeMap::new();
-    let find = statement(sql!("bulk/canary_candidates.sql")).bind(tx.operation_id()).bind(ERROR_TEXT);
+    let find = statement(sql!("record/bulk/canary_candidates.sql")).bind(tx.operation_id()).bind(ERROR_TEXT);
     tx.each("look for a canary", find, |row: Candidate| {
         let found = by_signature.entry(row.text.as_deref().and_then(signature)).or_default();
         if found.len() < count {
@@ -56,7 +56,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     chosen.truncate(count);
     chosen.sort_unstable();
     let found = chosen.len();
-    let move_them = statement(sql!("bulk/to_front.sql")).bind(tx.operation_id()).bind(chosen);
+    let move_them = statement(sql!("record/bulk/to_front.sql")).bind(tx.operation_id()).bind(chosen);
     tx.execute("put the canary in front", move_them).await?;
     Ok(found)
 }
@@ -66,7 +66,7 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
 /// # Errors
 /// What the database runs into.
 pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<Canary> {
-    tx.row("look at the canary", statement(sql!("bulk/canary.sql")).bind(operation).bind(below)).await
+    tx.row("look at the canary", statement(sql!("record/bulk/canary.sql")).bind(operation).bind(below)).await
 }
 
 impl Store {
@@ -91,7 +91,7 @@ struct Waiting {
 /// What the database runs into.
 pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
     let split = tx.capabilities().split_inbox();
-    let count = statement(on_inbox!(split, sql!("bulk/waiting.sql"))).bind(limit);
+    let count = statement(on_inbox!(split, sql!("record/bulk/waiting.sql"))).bind(limit);
     let counted: Waiting = tx.row("count what waits", count).await?;
     Ok(counted.waiting)
 }
@@ -101,6 +101,6 @@ pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
 /// # Errors
 /// What the database runs into.
 pub async fn keep_judgement(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
-    let keep = statement(sql!("bulk/judged.sql")).bind(tx.operation_id()).bind(judged).bind(ready);
+    let keep = statement(sql!("record/bulk/judged.sql")).bind(tx.operation_id()).bind(judged).bind(ready);
     tx.execute("keep the judgement", keep).await.map(drop)
 }

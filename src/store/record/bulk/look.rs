@@ -6,13 +6,13 @@ use sqlx::FromRow;
 
 use super::{Claim, Member, Members, of_one_table};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
-use crate::domain::instant::Instant;
 use crate::domain::signature::{ErrorSignature, normalized, signature};
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 use crate::store::service::dead_letters::ERROR_TEXT;
-use crate::store::service::filters::{self, on_dead_letters, on_work_rows, sql};
+use crate::store::service::filters::{self, on_dead_letters, on_work_rows};
 use crate::store::service::judged::{self, Admitted};
 use crate::store::service::writes::dispositions;
 
@@ -30,7 +30,7 @@ pub struct Size {
 /// # Errors
 /// What the database runs into.
 pub async fn size(tx: &mut AuditedTx<'_>) -> Result<Size> {
-    let count = statement(include_str!("../../sql/bulk/count.sql")).bind(tx.operation_id());
+    let count = statement(sql!("record/bulk/count.sql")).bind(tx.operation_id());
     tx.row("count the members", count).await
 }
 
@@ -110,11 +110,11 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<Seen> {
     let look = match members {
         Members::WorkRows(_) | Members::Quarantined(_) | Members::Tails(..) => {
             let any = WorkFilter::default();
-            let sql = on_work_rows!(tx.capabilities(), "bulk/members_work_rows.sql");
+            let sql = on_work_rows!(tx.capabilities(), "record/bulk/members_work_rows.sql");
             filters::work_rows(sql, &any, &Admitted::ANY, tx.now())
         }
         _ if !tx.capabilities().dead_letters() => return Ok(Seen::default()),
-        _ => statement(sql!("bulk/members_dead_letters.sql")),
+        _ => statement(sql!("record/bulk/members_dead_letters.sql")),
     };
     let look = look.bind(tx.operation_id()).bind(ERROR_TEXT);
     let mut seen = Seen::default();
@@ -161,7 +161,7 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
         Members::Finished(filter) => (filter, None, true),
         Members::WorkRows(filter) => {
             let admitted = judged::work_rows(tx, filter).await?;
-            let sql = on_work_rows!(tx.capabilities(), "bulk/look_work_rows.sql");
+            let sql = on_work_rows!(tx.capabilities(), "record/bulk/look_work_rows.sql");
             return counted(tx, filters::work_rows(sql, filter, &admitted, tx.now())).await.map(Some);
         }
         Members::Ids(_)
@@ -173,7 +173,7 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
     let look = filters::dead_letters(
-        on_dead_letters!("bulk/look_dead_letters.sql"),
+        on_dead_letters!("record/bulk/look_dead_letters.sql"),
         filter,
         &admitted,
         filters::Seen::by(tx),
@@ -194,7 +194,7 @@ async fn counted(tx: &mut ReadTx<'_>, look: Statement<'_>) -> Result<Kinds> {
 /// # Errors
 /// What the database runs into.
 pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Claim, i32)> {
-    let page = statement(sql!("bulk/page.sql")).bind(tx.operation_id()).bind(from).bind(limit);
+    let page = statement(sql!("record/bulk/page.sql")).bind(tx.operation_id()).bind(from).bind(limit);
     let members: Vec<Member> = tx.rows("look at the members", page).await?;
     let of_one = of_one_table(&members, |member| member.work_table.as_deref());
     let next = of_one.last().map_or(from, |last| last.ordinal.saturating_add(1));

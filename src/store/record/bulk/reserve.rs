@@ -11,7 +11,6 @@ use crate::error::Result;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::postgres::session::Store;
-use crate::store::service::filters::sql;
 use crate::store::service::writes::dispositions::Entry;
 use crate::store::service::writes::reservations;
 
@@ -30,8 +29,9 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
     if ids.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let find =
-        statement(sql!("dispositions/reserved.sql")).bind(ids.to_vec()).bind(format!("%: {RESERVED} %"));
+    let find = statement(sql!("record/dispositions/reserved.sql"))
+        .bind(ids.to_vec())
+        .bind(format!("%: {RESERVED} %"));
     tx.ids("look at what is reserved", find).await
 }
 

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::super::operations::Totals;
 use crate::domain::change::{Action, Tally};
-use crate::domain::instant::Instant;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -15,7 +15,7 @@ use crate::store::postgres::read::{ReadTx, statement};
 /// # Errors
 /// What the database runs into.
 pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Tally>> {
-    let totals = statement(include_str!("../../sql/bulk/totals.sql")).bind(operation);
+    let totals = statement(sql!("record/bulk/totals.sql")).bind(operation);
     let totals: Option<Totals> = tx.optional("look at the operation", totals).await?;
     Ok(totals.map(|totals| totals.tally()))
 }
@@ -38,7 +38,7 @@ pub struct Ended {
 /// # Errors
 /// What the database runs into.
 pub async fn results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Ended>> {
-    let results = statement(include_str!("../../sql/bulk/results.sql")).bind(operation);
+    let results = statement(sql!("record/bulk/results.sql")).bind(operation);
     tx.rows("look at the items", results).await
 }
 
@@ -127,6 +127,6 @@ impl Operation {
 /// Schema (7) without our own schema as this program has it.
 pub async fn operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Operation>> {
     tx.capabilities().require_approvals()?;
-    let find = statement(include_str!("../../sql/bulk/operation.sql")).bind(id);
+    let find = statement(sql!("record/bulk/operation.sql")).bind(id);
     tx.optional("look at the operation", find).await
 }

@@ -7,12 +7,11 @@ use uuid::Uuid;
 
 use super::Kinds;
 use crate::domain::dead_letter::Next;
-use crate::domain::instant::Instant;
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::statement;
-use crate::store::service::filters::sql;
 use crate::store::service::instances;
 use crate::store::service::writes::promotion;
 
@@ -55,7 +54,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
     }
     let mut warnings: Warnings = found.into_iter().map(|(what, count)| (what.to_owned(), count)).collect();
     if tx.capabilities().column("wh_message_deduplication", "observation_count") {
-        let seen = statement(sql!("bulk/seen_often.sql")).bind(operation).bind(OFTEN);
+        let seen = statement(sql!("record/bulk/seen_often.sql")).bind(operation).bind(OFTEN);
         let Count { count } = tx.row("look at how often they arrived", seen).await?;
         if count > 0 {
             warnings.push((
@@ -66,7 +65,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
     }
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     if let (Some(newest), false) = (promotion::generation(tx).await?, live.is_empty()) {
-        let old = statement(sql!("bulk/old_instances.sql")).bind(live).bind(newest.clone());
+        let old = statement(sql!("record/bulk/old_instances.sql")).bind(live).bind(newest.clone());
         let old: Vec<Uuid> = tx.ids("look at the generations of the instances", old).await?;
         if !old.is_empty() {
             let count = i64::try_from(old.len()).unwrap_or(i64::MAX);

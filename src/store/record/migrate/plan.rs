@@ -49,7 +49,7 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
         return Ok(text);
     }
     text.push_str("-- Run it with: psql -v ON_ERROR_STOP=1 -f FILE\n\nBEGIN;\n\n");
-    text.push_str(include_str!("../../sql/migrate/lock.sql").trim_end());
+    text.push_str(sql!("record/migrate/lock.sql").trim_end());
     text.push_str(";\n");
     if let Some((from, enter)) = service {
         let _ = write!(text, "\n{enter}");
@@ -59,10 +59,10 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
     }
     if !pending.is_empty() {
         if !status.schema_exists {
-            let _ = write!(text, "\n{};\n", include_str!("../../sql/migrate/create_schema.sql").trim_end());
+            let _ = write!(text, "\n{};\n", sql!("record/migrate/create_schema.sql").trim_end());
         }
         text.push_str("\nSET LOCAL search_path = whizbang_operator, pg_temp;\n\n");
-        text.push_str(include_str!("../../sql/migrate/bookkeeping.sql"));
+        text.push_str(sql!("record/migrate/bookkeeping.sql"));
     }
     for migration in operator().iter().filter(|migration| pending.contains(&migration.version)) {
         let checksum: String = migration.checksum.iter().map(|byte| format!("{byte:02x}")).collect();

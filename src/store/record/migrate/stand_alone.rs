@@ -68,7 +68,7 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
         ["wh_schema_versions", "wh_schema_migrations"].iter().all(|table| tx.capabilities().table(table));
     let left: Option<Left> = match asked {
         true => {
-            let ask = statement(include_str!("../../sql/migrate/mark.sql"));
+            let ask = statement(sql!("record/migrate/mark.sql"));
             tx.optional("see who made the schema", ask).await?
         }
         false => None,

@@ -4,8 +4,8 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use super::super::filters::{on_events, sql};
-use crate::domain::instant::Instant;
+use super::super::filters::on_events;
+use crate::domain::tools::instant::Instant;
 use crate::domain::trace::{
     Deduplication, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
 };
@@ -39,18 +39,21 @@ struct Sighting {
 pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Inline; 5] {
     let of = |table, sql| Inline::new(if tx.capabilities().table(table) { sql } else { "" }).ids(ids);
     [
-        of("wh_event_store", on_events!(tx.capabilities().event_bodies(), sql!("messages/event.sql"))),
-        of("wh_message_deduplication", include_str!("../../sql/messages/deduplication.sql")),
-        of("wh_receptor_processing", include_str!("../../sql/messages/receptors.sql")),
-        of("wh_schedule_runs", include_str!("../../sql/messages/schedule_runs.sql")),
-        Inline::new(include_str!("../../sql/messages/unsearched.sql")),
+        of(
+            "wh_event_store",
+            on_events!(tx.capabilities().event_bodies(), sql!("service/messages/event.sql")),
+        ),
+        of("wh_message_deduplication", sql!("service/messages/deduplication.sql")),
+        of("wh_receptor_processing", sql!("service/messages/receptors.sql")),
+        of("wh_schedule_runs", sql!("service/messages/schedule_runs.sql")),
+        Inline::new(sql!("service/messages/unsearched.sql")),
     ]
 }
 
 /// Asks for a row if an operation of ours ever was about the message.
 pub(super) fn ask_changed(tx: &ReadTx<'_>, id: Uuid) -> Inline {
     let readable = tx.capabilities().operations_readable;
-    Inline::new(if readable { include_str!("../../sql/messages/changed.sql") } else { "" }).id(id)
+    Inline::new(if readable { sql!("service/messages/changed.sql") } else { "" }).id(id)
 }
 
 /// Adds the answers to [`ask`] and [`ask_changed`] about a message without dead letters.
@@ -112,7 +115,7 @@ pub(super) async fn of_messages(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, i
         return Ok(());
     }
     let dead: Vec<Uuid> = trace.dead.iter().map(|row| row.letter.dead_letter_id).collect();
-    let find = statement(include_str!("../../sql/messages/operations.sql"))
+    let find = statement(sql!("service/messages/operations.sql"))
         .bind(ids)
         .bind(dead)
         .bind(tx.capabilities().service.clone());

@@ -3,12 +3,12 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::{on_events, sql};
+use super::super::filters::on_events;
 use super::super::streams::{self, Entry};
-use crate::domain::ids::parse_uuid;
-use crate::domain::instant::Instant;
-use crate::domain::json_path::WhereClause;
 use crate::domain::saga::{Messages, Saga};
+use crate::domain::tools::ids::parse_uuid;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -83,10 +83,12 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result
     if tx.capabilities().table("wh_event_store") {
         let of = |sql: &'static str| statement(sql).bind(streams).bind(MOST + 1);
         let events = match path {
-            None => of(include_str!("../../sql/sagas/events.sql")),
-            Some(path) => of(on_events!(tx.capabilities().event_bodies(), sql!("sagas/events_with.sql")))
-                .bind(path)
-                .bind(saga.saga_id.clone()),
+            None => of(sql!("service/sagas/events.sql")),
+            Some(path) => {
+                of(on_events!(tx.capabilities().event_bodies(), sql!("service/sagas/events_with.sql")))
+                    .bind(path)
+                    .bind(saga.saga_id.clone())
+            }
         };
         found.events = tx.rows("look at the events of the saga", events).await?;
         if found.events.len() as i64 > MOST {

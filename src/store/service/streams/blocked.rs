@@ -6,13 +6,13 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::{on_inbox, sql};
+use super::super::filters::on_inbox;
 use super::super::work_rows::RowKey;
 use super::rows::{self, surrounded};
 use crate::domain::diagnosis::{Circumstances, HeldBack, RowFacts, Streams, Survey, blocks};
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, Result};
 use crate::store::postgres::ahead::IN_TIME;
@@ -129,7 +129,7 @@ async fn large_tables(tx: &mut ReadTx<'_>) -> Result<Large> {
 
 /// Asks for the tables that [`blocked`] does not search through at once.
 pub fn ask_large_tables() -> Inline {
-    Inline::new(include_str!("../../sql/streams/large_tables.sql"))
+    Inline::new(sql!("service/streams/large_tables.sql"))
 }
 
 /// Blocked and stalled lanes, longest waiting first, `limit` at the most; and how many there are in all.
@@ -266,9 +266,9 @@ impl Search<'_> {
     fn ask(&self, thorough: bool) -> Inline {
         let split = self.around.split_inbox;
         let sql = match self.table {
-            WorkTable::Outbox => include_str!("../../sql/streams/blocked_outbox.sql"),
-            WorkTable::Inbox => on_inbox!(split, sql!("streams/blocked_inbox.sql")),
-            WorkTable::Perspective => include_str!("../../sql/streams/blocked_perspective.sql"),
+            WorkTable::Outbox => sql!("service/streams/blocked_outbox.sql"),
+            WorkTable::Inbox => on_inbox!(split, sql!("service/streams/blocked_inbox.sql")),
+            WorkTable::Perspective => sql!("service/streams/blocked_perspective.sql"),
         };
         let find = Inline::new(sql).int(i32::try_from(self.limit).unwrap_or(i32::MAX));
         let find = match self.after {
@@ -337,8 +337,8 @@ fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Plac
     let heads = places.into_iter().filter(|place| place.1 == table.wh_name() && !place.2.is_nil());
     let heads: Vec<Uuid> = heads.map(|(.., head)| *head).collect();
     let sql = match table {
-        WorkTable::Outbox => include_str!("../../sql/streams/outbox_followers.sql"),
-        _ => include_str!("../../sql/streams/perspective_followers.sql"),
+        WorkTable::Outbox => sql!("service/streams/outbox_followers.sql"),
+        _ => sql!("service/streams/perspective_followers.sql"),
     };
     (!heads.is_empty()).then(|| Inline::new(sql).ids(&heads))
 }

@@ -5,8 +5,8 @@ use uuid::Uuid;
 
 use super::within_limit;
 use crate::domain::diagnosis::{LaneFacts, Occurrence, RowFacts};
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -34,7 +34,7 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
         return Ok(());
     }
     let Some(facts) = occurrence(lanes) else { return Ok(()) };
-    let find = statement(include_str!("../../sql/streams/occurrence.sql"))
+    let find = statement(sql!("service/streams/occurrence.sql"))
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.message_id);
     let found: OccurrenceRow = tx.row("look at the schedule", find).await?;
@@ -56,7 +56,7 @@ struct Later {
 /// How many later occurrences wait behind an at-most-once occurrence. The last statement, for it may time out.
 pub(super) async fn count_later(tx: &mut ReadTx<'_>, stream: Uuid, lanes: &mut [LaneFacts]) -> Result<()> {
     let Some(facts) = occurrence(lanes) else { return Ok(()) };
-    let count = statement(include_str!("../../sql/streams/later_occurrences.sql"))
+    let count = statement(sql!("service/streams/later_occurrences.sql"))
         .bind(stream)
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.created_at);

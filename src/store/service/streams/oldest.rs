@@ -3,9 +3,9 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::{on_inbox, sql};
-use crate::domain::instant::Instant;
+use super::super::filters::on_inbox;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -26,9 +26,11 @@ pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<
     let mut found: Vec<Waiting> = Vec::new();
     for table in WorkTable::ALL.into_iter().filter(|table| tables.is_empty() || tables.contains(table)) {
         let sql = match table {
-            WorkTable::Outbox => sql!("streams/oldest_outbox.sql"),
-            WorkTable::Inbox => on_inbox!(tx.capabilities().split_inbox(), sql!("streams/oldest_inbox.sql")),
-            WorkTable::Perspective => sql!("streams/oldest_perspective.sql"),
+            WorkTable::Outbox => sql!("service/streams/oldest_outbox.sql"),
+            WorkTable::Inbox => {
+                on_inbox!(tx.capabilities().split_inbox(), sql!("service/streams/oldest_inbox.sql"))
+            }
+            WorkTable::Perspective => sql!("service/streams/oldest_perspective.sql"),
         };
         found.extend(tx.rows::<Waiting>("find the oldest message that waits", statement(sql)).await?);
     }

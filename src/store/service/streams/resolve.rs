@@ -3,7 +3,7 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::{on_any_dead_letters, sql};
+use super::super::filters::on_any_dead_letters;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
@@ -49,10 +49,10 @@ struct Found {
 /// What the database runs into.
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
     let dead_letters = tx.capabilities().dead_letters();
-    let sql = on_any_dead_letters!(dead_letters, "streams/resolve.sql");
+    let sql = on_any_dead_letters!(dead_letters, "service/streams/resolve.sql");
     let mut resolved: Resolved = tx.row("find the stream", statement(sql).bind(id)).await?;
     if dead_letters && !resolved.is_stream && resolved.source_table.is_none() {
-        let by_source = statement(include_str!("../../sql/streams/by_source.sql")).bind(id);
+        let by_source = statement(sql!("service/streams/by_source.sql")).bind(id);
         if let Some(found) = tx.optional::<Found>("find the stream", by_source).await? {
             resolved.source_table = Some(found.source_table);
             resolved.stream_id = found.stream_id;

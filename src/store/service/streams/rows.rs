@@ -6,7 +6,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::super::filters::{on_inbox, sql};
+use super::super::filters::on_inbox;
 use super::super::work_rows::RowKey;
 use super::super::{hindrances, parks};
 use crate::domain::diagnosis::{Cursor, EventState, Owner, ParkedBy, RowFacts};
@@ -62,21 +62,21 @@ pub async fn surrounded(
 pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTable>) -> [Inline; 5] {
     let split = tx.capabilities().split_inbox();
     let sql = match table {
-        Some(WorkTable::Outbox) => sql!("streams/rows_outbox.sql"),
-        Some(WorkTable::Inbox) => on_inbox!(split, sql!("streams/rows_inbox.sql")),
-        Some(WorkTable::Perspective) => sql!("streams/rows_perspective.sql"),
+        Some(WorkTable::Outbox) => sql!("service/streams/rows_outbox.sql"),
+        Some(WorkTable::Inbox) => on_inbox!(split, sql!("service/streams/rows_inbox.sql")),
+        Some(WorkTable::Perspective) => sql!("service/streams/rows_perspective.sql"),
         None => on_inbox!(
             split,
             "(",
-            sql!("streams/rows_outbox.sql"),
+            sql!("service/streams/rows_outbox.sql"),
             ") UNION ALL (",
-            sql!("streams/rows_inbox.sql"),
+            sql!("service/streams/rows_inbox.sql"),
             ") UNION ALL (",
-            sql!("streams/rows_perspective.sql"),
+            sql!("service/streams/rows_perspective.sql"),
             ")"
         ),
     };
-    let several = Inline::new(include_str!("../../sql/streams/in_several_tables.sql")).ids(ids);
+    let several = Inline::new(sql!("service/streams/in_several_tables.sql")).ids(ids);
     let changed = parks::ask_changed(tx, ids);
     [Inline::new(sql).ids(ids), several, changed, hindrances::held(tx, ids), hindrances::owners(tx, ids)]
 }

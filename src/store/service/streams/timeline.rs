@@ -5,16 +5,16 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::{self, Seen, on_dead_letters, on_events, on_inbox, sql};
+use super::super::filters::{self, Seen, on_dead_letters, on_events, on_inbox};
 use super::super::judged::Admitted;
 use super::super::work_rows::RowKey;
 use super::rows::surrounded;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::RowFacts;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
-use crate::domain::instant::Instant;
-use crate::domain::json_path::WhereClause;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, Statement, statement};
 
@@ -98,14 +98,14 @@ pub async fn timeline(
             .bind(after.map(|(key, _)| key.5))
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
-    let inbox = on_inbox!(tx.capabilities().split_inbox(), sql!("streams/timeline_inbox.sql"));
+    let inbox = on_inbox!(tx.capabilities().split_inbox(), sql!("service/streams/timeline_inbox.sql"));
     let mut statements = vec![
-        bind(include_str!("../../sql/streams/timeline_outbox.sql")),
+        bind(sql!("service/streams/timeline_outbox.sql")),
         bind(inbox),
-        bind(include_str!("../../sql/streams/timeline_perspective.sql")),
+        bind(sql!("service/streams/timeline_perspective.sql")),
     ];
     if tx.capabilities().dead_letters() {
-        statements.push(bind(include_str!("../../sql/streams/timeline_dead_letters.sql")));
+        statements.push(bind(sql!("service/streams/timeline_dead_letters.sql")));
     }
     let mut placed: Vec<Placed> = Vec::new();
     for statement in statements {
@@ -126,7 +126,7 @@ async fn complete(tx: &mut ReadTx<'_>, placed: Vec<Placed>) -> Result<Vec<Entry>
         surrounded(tx, &ids, None).await?.into_iter().collect();
     let mut letters: BTreeMap<Uuid, Decoded<DeadLetter>> = BTreeMap::new();
     if !dead.is_empty() {
-        let find = statement(include_str!("../../sql/streams/dead_letters_by_id.sql")).bind(dead);
+        let find = statement(sql!("service/streams/dead_letters_by_id.sql")).bind(dead);
         let found = tx.keyed::<LetterKey, _>("look at the dead letters", "dead_letter_id", find).await?;
         letters.extend(found.into_iter().map(|(key, letter)| (key.dead_letter_id, letter)));
     }
@@ -180,9 +180,9 @@ pub async fn matching(
 ) -> Result<Matches> {
     // One more than wanted tells whether there are more.
     let search = |sql| statement(sql).bind(filters::conditions(clauses)).bind(limit + 1).bind(stream);
-    let mut searches = vec![search(include_str!("../../sql/streams/matching_messages.sql"))];
+    let mut searches = vec![search(sql!("service/streams/matching_messages.sql"))];
     if tx.capabilities().table("wh_event_store") {
-        let sql = on_events!(tx.capabilities().event_bodies(), sql!("streams/matching_events.sql"));
+        let sql = on_events!(tx.capabilities().event_bodies(), sql!("service/streams/matching_events.sql"));
         searches.push(search(sql));
     }
     if tx.capabilities().dead_letters() {
@@ -192,7 +192,7 @@ pub async fn matching(
             ..MessageFilter::default()
         };
         let filter = DeadLetterFilter { messages, ..DeadLetterFilter::default() };
-        let sql = on_dead_letters!("streams/matching_dead_letters.sql");
+        let sql = on_dead_letters!("service/streams/matching_dead_letters.sql");
         let search = filters::dead_letters(sql, &filter, &Admitted::ANY, Seen::by(tx)).bind(limit + 1);
         searches.push(search);
     }

@@ -18,7 +18,7 @@ struct Answer {
 /// only write all of them again and again.
 pub async fn release(tx: &mut AuditedTx<'_>, fingerprint: &str, stagger: i32, expected: usize) -> Result<()> {
     let release =
-        statement(include_str!("../../sql/campaigns/release.sql")).bind(fingerprint.to_owned()).bind(stagger);
+        statement(sql!("service/writes/campaigns/release.sql")).bind(fingerprint.to_owned()).bind(stagger);
     let Answer { released } = tx.row("have the service release the dead letters", release).await?;
     if usize::try_from(released).is_ok_and(|released| released == expected) {
         return Ok(());

@@ -58,15 +58,15 @@ pub async fn dead_letters(
 }
 
 fn dead_letters_sql() -> Written {
-    Written::on(include_str!("../../sql/compared/dead_letters.sql"), "wh_dead_letters")
+    Written::on(sql!("service/writes/compared/dead_letters.sql"), "wh_dead_letters")
 }
 
 fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> Written {
     let sql = match table {
         WorkTable::Inbox if tx.capabilities().split_inbox() => {
-            include_str!("../../sql/compared/inbox_split.sql")
+            sql!("service/writes/compared/inbox_split.sql")
         }
-        _ => include_str!("../../sql/compared/rows.sql"),
+        _ => sql!("service/writes/compared/rows.sql"),
     };
     Written::on(sql, table.wh_name())
 }

@@ -13,13 +13,12 @@ use uuid::Uuid;
 use super::rows::Images;
 use super::undo::DECIDED;
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::instant::Instant;
 use crate::domain::printed::command;
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
-use crate::store::service::filters::sql;
 
 /// A decision about dead letters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -83,14 +82,14 @@ pub async fn decide(
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, Left>> {
     let call = match decision {
-        Decision::Hold => expecting(include_str!("../../sql/dispositions/hold.sql"), letters),
-        Decision::GiveUp => expecting(include_str!("../../sql/dispositions/give_up.sql"), letters),
-        Decision::Recover => expecting(include_str!("../../sql/dispositions/schedule.sql"), letters)
+        Decision::Hold => expecting(sql!("service/writes/dispositions/hold.sql"), letters),
+        Decision::GiveUp => expecting(sql!("service/writes/dispositions/give_up.sql"), letters),
+        Decision::Recover => expecting(sql!("service/writes/dispositions/schedule.sql"), letters)
             .bind(letters.iter().map(|(_, next_at)| *next_at).collect::<Vec<_>>()),
     };
     let called: Vec<Uuid> = tx.ids(&format!("call {}", decision.function()), call).await?;
     let follows_message = tx.capabilities().recovery().follows_message;
-    let decided = Images::of(sql!("dispositions/decided.sql"), |give| {
+    let decided = Images::of(sql!("service/writes/dispositions/decided.sql"), |give| {
         give.bind(called.clone())
             .bind(decision.status().as_i32())
             .bind(disposition.as_i32())
@@ -123,7 +122,7 @@ fn expecting(sql: &'static str, letters: &[(&DeadLetter, Option<Instant>)]) -> S
 
 /// Appends a line to the notes. Gives the dead letters that have it now.
 pub async fn note(tx: &mut AuditedTx<'_>, ids: &[Uuid], entry: Entry<'_>) -> Result<BTreeMap<Uuid, Left>> {
-    let noted = Images::of(sql!("dispositions/noted.sql"), |give| {
+    let noted = Images::of(sql!("service/writes/dispositions/noted.sql"), |give| {
         give.bind(ids.to_vec()).bind(entry.actor.to_owned()).bind(entry.text.to_owned())
     });
     change(tx, "add the note", &noted).await
@@ -137,7 +136,7 @@ pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
 
 /// Those of these dead letters that the service's sweep for `generation` would take.
 pub async fn sweepable(tx: &mut ReadTx<'_>, ids: &[Uuid], generation: &str) -> Result<BTreeSet<Uuid>> {
-    let look = statement(include_str!("../../sql/dispositions/sweepable.sql"))
+    let look = statement(sql!("service/writes/dispositions/sweepable.sql"))
         .bind(ids.to_vec())
         .bind(generation.to_owned())
         .bind(left_by_sweep(tx));
@@ -153,7 +152,7 @@ pub async fn sweep(
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, Left>> {
     let left_alone = left_by_sweep(tx);
-    let swept = Images::of(sql!("dispositions/swept.sql"), |give| {
+    let swept = Images::of(sql!("service/writes/dispositions/swept.sql"), |give| {
         give.bind(ids.to_vec())
             .bind(generation.to_owned())
             .bind(left_alone.clone())
@@ -171,7 +170,8 @@ async fn change(tx: &mut AuditedTx<'_>, doing: &str, images: &Images<'_>) -> Res
 
 /// Dead letters as they are, in what operators and recovery change of them.
 pub(super) async fn left(tx: &mut ReadTx<'_>, ids: &BTreeSet<Uuid>) -> Result<BTreeMap<Uuid, Left>> {
-    let look = statement(sql!("dead_letters/state.sql")).bind(ids.iter().copied().collect::<Vec<_>>());
+    let look = statement(sql!("service/writes/dead_letters/state.sql"))
+        .bind(ids.iter().copied().collect::<Vec<_>>());
     let states: Vec<State> = tx.rows("look at the dead letters", look).await?;
     let left = |row: State| (row.id, Left { next_recovery_at: row.next_recovery_at, state: row.state.0 });
     Ok(states.into_iter().map(left).collect())
@@ -185,7 +185,7 @@ pub async fn before_keeping(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMa
     }
     let service = tx.capabilities().service.clone();
     let before =
-        statement(include_str!("../../sql/dispositions/before_keeping.sql")).bind(ids.to_vec()).bind(service);
+        statement(sql!("service/writes/dispositions/before_keeping.sql")).bind(ids.to_vec()).bind(service);
     let before: Vec<Before> = tx.rows("look up when they were due", before).await?;
     Ok(before.into_iter().map(|row| (row.id, row.next_recovery_at)).collect())
 }

@@ -14,7 +14,6 @@ use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::service::bodies::StoredBody;
-use crate::store::service::filters::sql;
 
 /// An edit of a body.
 #[derive(Clone, Debug)]
@@ -46,7 +45,7 @@ struct Known {
 
 /// The body of a dead letter, laid out for reading; `None` where its envelope has none.
 pub async fn body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<String>> {
-    let read = statement(include_str!("../../sql/dead_letters/body.sql")).bind(dead_letter);
+    let read = statement(sql!("service/writes/dead_letters/body.sql")).bind(dead_letter);
     let found: Option<StoredBody> = tx.optional("read the body", read).await?;
     Ok(found.and_then(|found| found.body))
 }
@@ -63,7 +62,7 @@ pub async fn send(
     restore_priority: bool,
 ) -> Result<Sent> {
     let draft = Uuid::now_v7();
-    let made = Images::of(sql!("edit/draft.sql"), |insert| {
+    let made = Images::of(sql!("service/writes/edit/draft.sql"), |insert| {
         insert
             .bind(old.dead_letter_id)
             .bind(draft)
@@ -77,7 +76,7 @@ pub async fn send(
         return Ok(Sent::Moved);
     }
     // Neither the new body nor the event store tells what else the new message carries: it is what the old one did.
-    let look = concat!(sql!("replay/replayed.sql"), sql!("edit/columns.sql"));
+    let look = concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/edit/columns.sql"));
     let look = about(statement(look), std::slice::from_ref(old)).bind(restore_priority);
     let Known { columns: Json(mut columns) } = tx.row("look at what the message was", look).await?;
     // A new message has no event yet and was not published, whatever the one was that it is made from.

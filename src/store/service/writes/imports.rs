@@ -13,7 +13,6 @@ use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::statement;
 use crate::store::service::dead_letter_copies::Arrival;
-use crate::store::service::filters::sql;
 
 /// Puts dead letters of `messages` into the table as an export wrote them. `hold`: those that are not settled come in held, with this
 /// line in their notes. Gives those that came in, each with the columns by
@@ -29,7 +28,7 @@ pub async fn import(
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, Value>> {
     let others = linked::look(tx, messages).await?;
-    let imported = Images::of(sql!("dead_letters/imported.sql"), |import| {
+    let imported = Images::of(sql!("service/writes/dead_letters/imported.sql"), |import| {
         import.bind(lines.to_vec()).bind(hold).bind(entry.actor.to_owned()).bind(entry.text.to_owned())
     });
     let doing = "put the dead letters into the table";
@@ -37,7 +36,7 @@ pub async fn import(
     linked::restore(tx, others).await?;
     let came = dispositions::left(tx, &came).await?;
     let came: BTreeMap<Uuid, Value> = came.into_iter().map(|(id, left)| (id, left.state)).collect();
-    let look = statement(sql!("dead_letters/import_look.sql")).bind(lines.to_vec());
+    let look = statement(sql!("service/dead_letters/import_look.sql")).bind(lines.to_vec());
     let there: Vec<Arrival> = tx.rows("look at what came out", look).await?;
     let held = |state: &Value| state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
     let other = there.iter().find(|one| {

@@ -12,7 +12,6 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
-use crate::store::service::filters::sql;
 use crate::store::service::instances;
 
 /// Rows of one table that are to be moved, one entry a row.
@@ -42,15 +41,14 @@ pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let mut found: Option<Generation> = None;
     if several {
         // Others' dead letters are in the table, or were copied into it (facts §0).
-        found =
-            tx.optional(doing, statement(include_str!("../../sql/promote/generation_of_own.sql"))).await?;
+        found = tx.optional(doing, statement(sql!("service/writes/promote/generation_of_own.sql"))).await?;
     }
     if found.is_none() && !shared {
-        found = tx.optional(doing, statement(include_str!("../../sql/promote/generation.sql"))).await?;
+        found = tx.optional(doing, statement(sql!("service/writes/promote/generation.sql"))).await?;
     }
     if found.is_none() && versions {
         found =
-            tx.optional(doing, statement(include_str!("../../sql/promote/generation_of_schema.sql"))).await?;
+            tx.optional(doing, statement(sql!("service/writes/promote/generation_of_schema.sql"))).await?;
     }
     Ok(found.map(|row| row.generation))
 }
@@ -66,7 +64,7 @@ struct Library {
 /// What the database runs into.
 pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    let find = statement(include_str!("../../sql/promote/library_versions.sql")).bind(live);
+    let find = statement(sql!("service/writes/promote/library_versions.sql")).bind(live);
     let mut versions: Vec<Library> = tx.rows("ask which Whizbang the instances run", find).await?;
     Ok(if versions.len() == 1 { versions.remove(0).version } else { None })
 }
@@ -79,7 +77,7 @@ pub async fn events_gone(tx: &mut ReadTx<'_>, events: &[Uuid]) -> Result<BTreeSe
     if events.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let find = statement(include_str!("../../sql/promote/events_gone.sql")).bind(events.to_vec());
+    let find = statement(sql!("service/writes/promote/events_gone.sql")).bind(events.to_vec());
     tx.ids("look for the events", find).await
 }
 
@@ -149,10 +147,10 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
     // `mend_texts` puts it right.
     let appends = tx.capabilities().column("wh_message_deduplication", "observation_count");
     match table {
-        WorkTable::Outbox => bound(include_str!("../../sql/promote/move_own_error_outbox.sql")),
-        _ if appends => bound(include_str!("../../sql/promote/move_row_error.sql")).bind(table.wh_name()),
-        WorkTable::Inbox => bound(include_str!("../../sql/promote/move_own_error_inbox.sql")),
-        WorkTable::Perspective => bound(include_str!("../../sql/promote/move_own_error_perspective.sql")),
+        WorkTable::Outbox => bound(sql!("service/writes/promote/move_own_error_outbox.sql")),
+        _ if appends => bound(sql!("service/writes/promote/move_row_error.sql")).bind(table.wh_name()),
+        WorkTable::Inbox => bound(sql!("service/writes/promote/move_own_error_inbox.sql")),
+        WorkTable::Perspective => bound(sql!("service/writes/promote/move_own_error_perspective.sql")),
     }
 }
 
@@ -160,12 +158,12 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
 /// function made of it.
 pub async fn mend_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
-    let find = statement(include_str!("../../sql/promote/other_texts.sql")).bind(operation);
+    let find = statement(sql!("service/writes/promote/other_texts.sql")).bind(operation);
     let ids: Vec<Uuid> = tx.ids("compare the errors", find.bind(dead_letter_ids.to_vec())).await?;
     if ids.is_empty() {
         return Ok(());
     }
-    Images::of(sql!("promote/mended_texts.sql"), |give| give.bind(operation).bind(ids.clone()))
+    Images::of(sql!("service/writes/promote/mended_texts.sql"), |give| give.bind(operation).bind(ids.clone()))
         .give(tx, "keep the errors of the rows", "wh_dead_letters", &ERROR)
         .await
         .map(drop)
@@ -180,7 +178,7 @@ const ERROR: [&str; 3] = ["error_text", "error_fingerprint", "error_fingerprint_
 /// # Errors
 /// Failed (1) where that is not so.
 pub async fn check(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
-    let look = statement(include_str!("../../sql/promote/came_out.sql"))
+    let look = statement(sql!("service/writes/promote/came_out.sql"))
         .bind(tx.operation_id())
         .bind(letters.to_vec())
         .bind(tx.capabilities().recovery().follows_message);

@@ -12,7 +12,6 @@ use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::service::columns;
-use crate::store::service::filters::sql;
 
 /// What a purge recorded of a dead letter.
 #[derive(Clone, Debug, FromRow)]
@@ -40,7 +39,7 @@ pub struct Purged {
 /// Deletes those of these dead letters that are recovered or given up; gives their ids. Their rows must have been
 /// recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let look = statement(sql!("dead_letters/purgeable.sql")).bind(ids.to_vec());
+    let look = statement(sql!("service/writes/dead_letters/purgeable.sql")).bind(ids.to_vec());
     let finished: Vec<Uuid> = tx.ids("look which dead letters are finished", look).await?;
     rows::remove(tx, "delete the dead letters", "wh_dead_letters", finished).await
 }
@@ -53,7 +52,7 @@ pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BT
     tx.capabilities().require_dead_letters()?;
     tx.capabilities().require_operator_schema()?;
     let service = tx.capabilities().service.clone();
-    let look = statement(include_str!("../../sql/dead_letters/purged.sql"))
+    let look = statement(sql!("service/writes/dead_letters/purged.sql"))
         .bind(purge)
         .bind(ids.to_vec())
         .bind(service);

@@ -21,7 +21,6 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
 use crate::store::postgres::read::{ReadTx, statement};
-use crate::store::service::filters::sql;
 
 #[derive(FromRow)]
 struct Recovered {
@@ -40,7 +39,7 @@ struct Share {
 /// # Errors
 /// Schema (7) where they show no such number.
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
-    let look = statement(include_str!("../../sql/replay/partitions.sql"));
+    let look = statement(sql!("service/writes/replay/partitions.sql"));
     let shares: Vec<Share> = tx.rows("look at the partitions of the streams", look).await?;
     let shares: Vec<(i32, i32)> =
         shares.into_iter().map(|share| (share.hash, share.partition_number)).collect();
@@ -63,20 +62,23 @@ pub async fn recover(
     let letters: Vec<Uuid> = replays.iter().map(|one| one.dead_letter_id).collect();
     if table == WorkTable::Outbox {
         // The priority is the message's own; the last argument is about rows that this program makes.
-        Images::of(concat!(sql!("replay/replayed.sql"), sql!("replay/completed.sql")), |give| {
-            about(give, replays).bind(false)
-        })
+        Images::of(
+            concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/replay/completed.sql")),
+            |give| about(give, replays).bind(false),
+        )
         .give(tx, "complete the dead letters", "wh_dead_letters", &["envelope"])
         .await?;
     }
-    let pending =
-        statement(include_str!("../../sql/replay/make_pending.sql")).bind(letters.clone()).bind(false);
+    let pending = statement(sql!("service/writes/replay/make_pending.sql")).bind(letters.clone()).bind(false);
     tx.execute("make the dead letters pending", pending).await?;
     let recover = if table == WorkTable::Inbox {
-        let store = concat!(sql!("replay/replayed.sql"), sql!("replay/store_inbox.sql"));
+        let store = concat!(
+            sql!("service/writes/replay/replayed.sql"),
+            sql!("service/writes/replay/store_inbox.sql")
+        );
         about(statement(store), replays).bind(true).bind(partitions)
     } else {
-        statement(sql!("replay/recover.sql")).bind(letters.clone()).bind(partitions)
+        statement(sql!("service/writes/replay/recover.sql")).bind(letters.clone()).bind(partitions)
     };
     let recovered: Vec<Recovered> = tx.rows("have the service recover the dead letters", recover).await?;
     let declined: Vec<Uuid> =
@@ -91,12 +93,19 @@ pub async fn recover(
     }
     replay::check(tx, table, replays).await?;
     let linked = match table {
-        WorkTable::Outbox => statement(sql!("replay/came_out_linked_outbox.sql")).bind(letters),
+        WorkTable::Outbox => {
+            statement(sql!("service/writes/replay/came_out_linked_outbox.sql")).bind(letters)
+        }
         WorkTable::Inbox => {
-            let look = concat!(sql!("replay/replayed.sql"), sql!("replay/came_out_linked_inbox.sql"));
+            let look = concat!(
+                sql!("service/writes/replay/replayed.sql"),
+                sql!("service/writes/replay/came_out_linked_inbox.sql")
+            );
             about(statement(look), replays).bind(true)
         }
-        WorkTable::Perspective => statement(sql!("replay/came_out_linked_perspective.sql")).bind(letters),
+        WorkTable::Perspective => {
+            statement(sql!("service/writes/replay/came_out_linked_perspective.sql")).bind(letters)
+        }
     };
     compared::expect_nothing(tx, linked).await
 }
@@ -104,7 +113,7 @@ pub async fn recover(
 /// Asks the service to put messages back by itself, which alone knows what an inbox message is: their dead letters are due, with all
 /// their recoveries before them, for with none left they would be held at once.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
-    let pending = statement(sql!("replay/make_pending.sql")).bind(letters.to_vec()).bind(true);
+    let pending = statement(sql!("service/writes/replay/make_pending.sql")).bind(letters.to_vec()).bind(true);
     tx.execute("make the dead letters pending", pending).await?;
     let asked = json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
     let given = Images::named(letters.iter().map(|&letter| (letter, asked.clone())))
@@ -131,7 +140,7 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed], letters: &[Uuid]) -
         .give(tx, "give the messages their places", "wh_outbox", &["created_at", "emission_position"])
         .await?;
     if tx.capabilities().column("wh_outbox", "emission_position") {
-        let look = statement(include_str!("../../sql/replay/position_taken.sql")).bind(letters.to_vec());
+        let look = statement(sql!("service/writes/replay/position_taken.sql")).bind(letters.to_vec());
         compared::expect_nothing(tx, look).await?;
     }
     Ok(())
@@ -139,7 +148,7 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed], letters: &[Uuid]) -
 
 /// Dead letters as recovery left them, by which an undo knows whether somebody went on since.
 pub async fn left(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, serde_json::Value>> {
-    let look = statement(include_str!("../../sql/replay/superseded.sql")).bind(ids.to_vec());
+    let look = statement(sql!("service/writes/replay/superseded.sql")).bind(ids.to_vec());
     let images: Vec<super::replay::Image> = tx.rows("look at the dead letters", look).await?;
     Ok(images.into_iter().map(|row| (row.id, row.image.0)).collect())
 }

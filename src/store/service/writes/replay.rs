@@ -12,13 +12,12 @@ use super::compared;
 use super::dispositions::{self, Left};
 use super::rows::{self, Columns, Images};
 use super::undo::{DECIDED, REPLAYED};
-use crate::domain::instant::Instant;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
-use crate::store::service::filters::sql;
 
 #[derive(FromRow)]
 struct Locked {
@@ -53,14 +52,14 @@ pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()
     if streams.is_empty() {
         return Ok(());
     }
-    let lock = statement(include_str!("../../sql/replay/lock_streams.sql")).bind(streams.to_vec());
+    let lock = statement(sql!("service/writes/replay/lock_streams.sql")).bind(streams.to_vec());
     tx.execute("wait for another replay into the stream", lock).await.map(drop)
 }
 
 /// Locks the dead letters that a replay of these ids may change, and the streams that their messages go into, without
 /// waiting for what others hold; gives those that are locked now.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let lock = statement(concat!(sql!("replay/asked.sql"), sql!("replay/lock.sql")))
+    let lock = statement(concat!(sql!("service/replay/asked.sql"), sql!("service/writes/replay/lock.sql")))
         .bind(ids.to_vec())
         .bind(tx.capabilities().dead_letter_source_index());
     let locked: Vec<Locked> = tx.rows("lock the dead letters", lock).await?;
@@ -79,9 +78,10 @@ pub async fn put_back(
     replays: &[Replayed],
     restore_priority: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let inserted = Images::of(concat!(sql!("replay/replayed.sql"), sql!("replay/rows.sql")), |insert| {
-        about(insert, replays).bind(restore_priority)
-    })
+    let inserted = Images::of(
+        concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/replay/rows.sql")),
+        |insert| about(insert, replays).bind(restore_priority),
+    )
     .put_in(tx, "put the messages back", table.wh_name(), &Columns::Known)
     .await?;
     let went_in: Vec<&Replayed> = replays.iter().filter(|one| inserted.contains(&one.message_id)).collect();
@@ -102,12 +102,12 @@ pub(in crate::store) async fn check(
     replays: impl IntoIterator<Item = &Replayed>,
 ) -> Result<()> {
     let sql = match table {
-        WorkTable::Outbox => include_str!("../../sql/replay/came_out_outbox.sql"),
+        WorkTable::Outbox => sql!("service/writes/replay/came_out_outbox.sql"),
         WorkTable::Inbox if tx.capabilities().split_inbox() => {
-            include_str!("../../sql/replay/came_out_inbox_split.sql")
+            sql!("service/writes/replay/came_out_inbox_split.sql")
         }
-        WorkTable::Inbox => include_str!("../../sql/replay/came_out_inbox.sql"),
-        WorkTable::Perspective => include_str!("../../sql/replay/came_out_perspective.sql"),
+        WorkTable::Inbox => sql!("service/writes/replay/came_out_inbox.sql"),
+        WorkTable::Perspective => sql!("service/writes/replay/came_out_perspective.sql"),
     };
     let (mut letters, mut times, mut positions) = (Vec::new(), Vec::new(), Vec::new());
     for one in replays {
@@ -118,7 +118,7 @@ pub(in crate::store) async fn check(
     compared::expect_nothing(tx, statement(sql).bind(letters).bind(times).bind(positions)).await
 }
 
-/// The arguments of statements that begin with `replay/replayed.sql`, without the last.
+/// The arguments of statements that begin with `service/writes/replay/replayed.sql`, without the last.
 pub(in crate::store) fn about<'q>(statement: Statement<'q>, replays: &[Replayed]) -> Statement<'q> {
     statement
         .bind(replays.iter().map(|one| one.dead_letter_id).collect::<Vec<_>>())
@@ -133,9 +133,10 @@ pub(in crate::store) fn about<'q>(statement: Statement<'q>, replays: &[Replayed]
 /// # Errors
 /// Failed (1) when a dead letter was not settled whose message went in.
 pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()> {
-    let settled = Images::of(sql!("replay/settled.sql"), |give| give.bind(dead_letters.to_vec()))
-        .give(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
-        .await?;
+    let settled =
+        Images::of(sql!("service/writes/replay/settled.sql"), |give| give.bind(dead_letters.to_vec()))
+            .give(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
+            .await?;
     let left = dispositions::left(tx, &settled).await?;
     let recovered = |left: &&Left| {
         left.state["recovery_status"] == RecoveryStatus::RECOVERED.as_i32()
@@ -166,12 +167,12 @@ pub async fn supersede(
     if given_up.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let look = statement(include_str!("../../sql/replay/superseded.sql")).bind(given_up.to_vec());
+    let look = statement(sql!("service/writes/replay/superseded.sql")).bind(given_up.to_vec());
     let images: Vec<Image> = tx.rows("look at the older dead letters", look).await?;
-    let give_up = statement(include_str!("../../sql/replay/give_up.sql")).bind(given_up.to_vec());
+    let give_up = statement(sql!("service/writes/replay/give_up.sql")).bind(given_up.to_vec());
     tx.execute("give up the older dead letters", give_up).await?;
     let operation = tx.operation_id();
-    let noted = Images::of(sql!("replay/noted_superseded.sql"), |give| {
+    let noted = Images::of(sql!("service/writes/replay/noted_superseded.sql"), |give| {
         give.bind(given_up.to_vec()).bind(replayed.to_vec()).bind(operation)
     })
     .give(tx, "note why they are given up", "wh_dead_letters", &DECIDED)
@@ -207,13 +208,13 @@ pub async fn observe(
     if messages.is_empty() || !counts_observations(tx) {
         return Ok(BTreeMap::new());
     }
-    let ask = statement(include_str!("../../sql/replay/recovery_observes.sql"));
+    let ask = statement(sql!("service/writes/replay/recovery_observes.sql"));
     let recovery_observes: Here = tx.row("look at the service's functions", ask).await?;
     if !reset && !recovery_observes.here {
         return Ok(BTreeMap::new());
     }
     lock_observations(tx, messages).await?;
-    let observe = statement(sql!("replay/observed.sql")).bind(messages.to_vec()).bind(reset);
+    let observe = statement(sql!("service/writes/replay/observed.sql")).bind(messages.to_vec()).bind(reset);
     let observed: Vec<Observed> = tx.rows("look how often the messages were seen", observe).await?;
     Images::named(observed.iter().map(|row| (row.id, json!({"observation_count": row.after}))))
         .give(tx, "count the observation", "wh_message_deduplication", &["observation_count"])

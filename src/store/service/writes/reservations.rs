@@ -14,7 +14,6 @@ use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::statement;
 use crate::store::service::dead_letters;
-use crate::store::service::filters::sql;
 
 /// What became of some members of the operation.
 pub(in crate::store) struct Portion {
@@ -43,14 +42,15 @@ pub(in crate::store) async fn reserve(
     limit: i64,
     entry: Entry<'_>,
 ) -> Result<Portion> {
-    let next = statement(sql!("bulk/to_reserve.sql")).bind(tx.operation_id()).bind(from).bind(limit);
+    let next =
+        statement(sql!("service/writes/bulk/to_reserve.sql")).bind(tx.operation_id()).bind(from).bind(limit);
     let next: Vec<Member> = tx.rows("claim the next dead letters", next).await?;
     let (Some(first), Some(last)) = (next.first(), next.last()) else {
         return Ok(Portion { last: None, held: 0 });
     };
     let ids: Vec<Uuid> = next.iter().map(|member| member.id).collect();
     let locked = dead_letters::lock(tx, &ids, false).await?;
-    let keep = statement(sql!("bulk/reserve.sql"))
+    let keep = statement(sql!("service/writes/bulk/reserve.sql"))
         .bind(tx.operation_id())
         .bind(next.iter().map(|member| member.ordinal).collect::<Vec<_>>())
         .bind(first.ordinal)
@@ -90,7 +90,7 @@ pub(in crate::store) async fn give_back(
     ordinals: Option<&[i32]>,
     limit: i64,
 ) -> Result<(usize, usize)> {
-    let forget = statement(sql!("bulk/unreserve.sql"))
+    let forget = statement(sql!("service/writes/bulk/unreserve.sql"))
         .bind(tx.operation_id())
         .bind(ordinals.map(<[i32]>::to_vec))
         .bind(limit);
@@ -101,9 +101,10 @@ pub(in crate::store) async fn give_back(
     let (ids, images): (Vec<Uuid>, Vec<Json<Value>>) =
         kept.into_iter().map(|kept| (kept.id, kept.reserved)).unzip();
     dead_letters::lock(tx, &ids, true).await?;
-    let given_back =
-        Images::of(sql!("dispositions/given_back.sql"), |give| give.bind(ids.clone()).bind(images.clone()))
-            .give(tx, "give back what was reserved", "wh_dead_letters", &DECIDED)
-            .await?;
+    let given_back = Images::of(sql!("service/writes/dispositions/given_back.sql"), |give| {
+        give.bind(ids.clone()).bind(images.clone())
+    })
+    .give(tx, "give back what was reserved", "wh_dead_letters", &DECIDED)
+    .await?;
     Ok((ids.len(), given_back.len()))
 }

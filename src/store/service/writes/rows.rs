@@ -12,7 +12,6 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::Statement;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::columns::{Written, is_known};
-use crate::store::service::filters::sql;
 
 /// Rows by their keys, each with the values that it gets: the beginning of a statement, which says where they come from.
 pub(in crate::store) struct Images<'a> {
@@ -29,13 +28,15 @@ impl<'a> Images<'a> {
     /// These.
     pub fn named(rows: impl Iterator<Item = (Uuid, Value)>) -> Images<'static> {
         let (keys, values): (Vec<Uuid>, Vec<Value>) = rows.unzip();
-        Images::of(sql!("rows/named.sql"), move |give| give.bind(keys.clone()).bind(values.clone()))
+        Images::of(sql!("service/writes/rows/named.sql"), move |give| {
+            give.bind(keys.clone()).bind(values.clone())
+        })
     }
 
     /// Rows as an operation recorded them before it changed them: its items, each with what it gets besides.
     pub fn recorded(operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Images<'static> {
         let (ordinals, besides): (Vec<i32>, Vec<Value>) = items.unzip();
-        Images::of(sql!("rows/recorded.sql"), move |give| {
+        Images::of(sql!("service/writes/rows/recorded.sql"), move |give| {
             give.bind(operation).bind(ordinals.clone()).bind(besides.clone())
         })
     }
@@ -49,7 +50,8 @@ impl<'a> Images<'a> {
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
         let has = tx.capabilities().columns(table).filter(|column| columns.contains(column));
-        let sql = Written::on(&[self.sql, sql!("rows/give.sql")].concat(), table).columns("", has);
+        let sql =
+            Written::on(&[self.sql, sql!("service/writes/rows/give.sql")].concat(), table).columns("", has);
         self.run(tx, doing, &sql).await
     }
 
@@ -78,10 +80,10 @@ impl<'a> Images<'a> {
     ) -> Result<BTreeSet<Uuid>> {
         let capabilities = tx.capabilities();
         let sql = if table == "wh_inbox" && capabilities.split_inbox() {
-            Written::on(&[self.sql, sql!("rows/put_in_inbox.sql")].concat(), table)
+            Written::on(&[self.sql, sql!("service/writes/rows/put_in_inbox.sql")].concat(), table)
                 .columns("state_", writes.of(capabilities, "wh_inbox_state"))
         } else {
-            Written::on(&[self.sql, sql!("rows/put_in.sql")].concat(), table)
+            Written::on(&[self.sql, sql!("service/writes/rows/put_in.sql")].concat(), table)
         };
         let sql = sql.columns("", writes.of(capabilities, table)).bodies(capabilities);
         self.run(tx, doing, &sql).await
@@ -122,7 +124,11 @@ pub(in crate::store) async fn lock(
         return Ok(BTreeSet::new());
     }
     let halves = table == "wh_inbox" && tx.capabilities().split_inbox();
-    let sql = if halves { sql!("rows/lock_inbox.sql") } else { sql!("rows/lock.sql") };
+    let sql = if halves {
+        sql!("service/writes/rows/lock_inbox.sql")
+    } else {
+        sql!("service/writes/rows/lock.sql")
+    };
     let sql = Written::on(sql, table).held(wait);
     tx.ids(doing, sql.statement().bind(keys.to_vec())).await
 }
@@ -134,6 +140,6 @@ pub(in crate::store) async fn remove(
     table: &str,
     keys: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    let sql = Written::on(sql!("rows/remove.sql"), table);
+    let sql = Written::on(sql!("service/writes/rows/remove.sql"), table);
     tx.ids(doing, sql.statement().bind(keys)).await
 }

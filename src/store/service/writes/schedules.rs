@@ -6,11 +6,10 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::rows::{Columns, Images};
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::service::filters::sql;
 
 /// Gives rows the schedule, the lease and the count that each is given. Gives the ids that were changed.
 pub async fn reschedule(
@@ -73,12 +72,14 @@ pub async fn give_state(
         "partition_number",
         "scheduled_for",
     ];
-    Images::of(sql!("work_rows/states.sql"), |give| give.bind(ids.to_vec()).bind(scheduled_for.to_vec()))
-        .put_in(
-            tx,
-            "give the rows their state",
-            "wh_inbox_state",
-            &Columns::Recorded(columns.map(str::to_owned).into()),
-        )
-        .await
+    Images::of(sql!("service/writes/work_rows/states.sql"), |give| {
+        give.bind(ids.to_vec()).bind(scheduled_for.to_vec())
+    })
+    .put_in(
+        tx,
+        "give the rows their state",
+        "wh_inbox_state",
+        &Columns::Recorded(columns.map(str::to_owned).into()),
+    )
+    .await
 }

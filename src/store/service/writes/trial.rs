@@ -10,7 +10,6 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 use crate::store::postgres::session::{Access, Store, Trust};
 use crate::store::service::columns::Written;
-use crate::store::service::filters::sql;
 
 impl Trust {
     /// Fails where the schema has what this program does not know, and the trial does not confirm what is expected of it.
@@ -98,15 +97,15 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let (message, first, second) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
     let follows = tx.capabilities().recovery().follows_message;
     put_in(tx, message).await?;
-    let row = statement(include_str!("../../sql/trial/row.sql")).bind(message);
+    let row = statement(sql!("service/writes/trial/row.sql")).bind(message);
     let Made { image: before } = tx.row("look at the row", row).await?;
     if !done(tx, to_dead_letters(first, message)).await? {
         return Ok(Some("a row was not moved to the dead letters".to_owned()));
     }
     let recover = if follows {
-        include_str!("../../sql/trial/recover_in_store.sql")
+        sql!("service/writes/trial/recover_in_store.sql")
     } else {
-        include_str!("../../sql/trial/recover.sql")
+        sql!("service/writes/trial/recover.sql")
     };
     if !done(tx, statement(recover).bind(first)).await? {
         return Ok(Some("a dead letter was not recovered".to_owned()));
@@ -155,14 +154,17 @@ async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
     });
     let columns: Vec<&str> =
         image.as_object().into_iter().flatten().map(|(column, _)| column.as_str()).collect();
-    let insert = Written::on(concat!(sql!("rows/named.sql"), sql!("rows/put_in.sql")), "wh_outbox")
-        .columns("", columns.into_iter());
+    let insert = Written::on(
+        concat!(sql!("service/writes/rows/named.sql"), sql!("service/writes/rows/put_in.sql")),
+        "wh_outbox",
+    )
+    .columns("", columns.into_iter());
     let insert = insert.statement().bind(vec![message]).bind(vec![image.clone()]);
     tx.ids::<Vec<_>>("try to put in a row", insert).await.map(drop)
 }
 
 fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement<'static> {
-    statement(include_str!("../../sql/trial/move.sql")).bind(dead_letter).bind(message)
+    statement(sql!("service/writes/trial/move.sql")).bind(dead_letter).bind(message)
 }
 
 async fn done(tx: &mut ReadTx<'_>, change: Statement<'_>) -> Result<bool> {
@@ -170,6 +172,6 @@ async fn done(tx: &mut ReadTx<'_>, change: Statement<'_>) -> Result<bool> {
 }
 
 async fn look(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Seen> {
-    let look = statement(include_str!("../../sql/trial/look.sql")).bind(dead_letter);
+    let look = statement(sql!("service/writes/trial/look.sql")).bind(dead_letter);
     tx.row("look at what came out", look).await
 }

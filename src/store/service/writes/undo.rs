@@ -11,13 +11,12 @@ use super::compared::{self, Given};
 use super::rows::{self, Columns, Images};
 use super::schedules::{self, SCHEDULE, reset};
 use super::{linked, replay};
-use crate::domain::instant::Instant;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
-use crate::store::service::filters::sql;
 use crate::store::service::{columns, dead_letters};
 
 /// A statement about items of an operation.
@@ -59,7 +58,11 @@ struct Touched {
 }
 
 async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Result<Vec<Touched>> {
-    tx.rows("look at what the operation did", about(sql!("undo/touched.sql"), operation, ordinals)).await
+    tx.rows(
+        "look at what the operation did",
+        about(sql!("service/writes/undo/touched.sql"), operation, ordinals),
+    )
+    .await
 }
 
 /// The items whose dead letters are among these.
@@ -146,7 +149,7 @@ pub async fn put_back(
     if removed.len() != went_in.len() {
         return Err(Error::bug("a message went in whose dead letter could not be removed"));
     }
-    let others = about(sql!("undo/others.sql"), operation, &of_items);
+    let others = about(sql!("service/writes/undo/others.sql"), operation, &of_items);
     let others = others.bind(went_in.iter().copied().collect::<Vec<_>>());
     let others: Vec<Other> = tx.rows("look at what the change settled", others).await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
@@ -204,15 +207,19 @@ pub async fn take_out(
     let superseded: Vec<Uuid> = of_taken().flat_map(|item| item.superseded.iter().copied()).collect();
     if !superseded.is_empty() {
         dead_letters::lock(tx, &superseded, true).await?;
-        Images::of(sql!("undo/no_longer_superseded.sql"), |give| give.bind(operation).bind(items.clone()))
-            .give(tx, "restore the older dead letters", "wh_dead_letters", &DECIDED)
-            .await?;
+        Images::of(sql!("service/writes/undo/no_longer_superseded.sql"), |give| {
+            give.bind(operation).bind(items.clone())
+        })
+        .give(tx, "restore the older dead letters", "wh_dead_letters", &DECIDED)
+        .await?;
     }
     if table == WorkTable::Inbox && replay::counts_observations(tx) {
         replay::lock_observations(tx, &of_taken().map(|item| item.message_id).collect::<Vec<_>>()).await?;
-        Images::of(sql!("undo/unobserved.sql"), |give| give.bind(operation).bind(items.clone()))
-            .give(tx, "take back the observations", "wh_message_deduplication", &["observation_count"])
-            .await?;
+        Images::of(sql!("service/writes/undo/unobserved.sql"), |give| {
+            give.bind(operation).bind(items.clone())
+        })
+        .give(tx, "take back the observations", "wh_message_deduplication", &["observation_count"])
+        .await?;
     }
     Ok(taken)
 }

@@ -1,0 +1,14 @@
+-- needs: wh_dead_letters, whizbang_operator
+-- with: service/dead_letters/passing.sql
+-- As choose_dead_letters.sql, one for each message: the newest that is not recovered or, where those are meant as well, the newest.
+-- $18 operation  $19 whether messages are meant that came back
+INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
+SELECT $18, row_number() OVER (ORDER BY d.stream_id, d.event_id COLLATE "C", d.source_id, d.dead_letter_id) - 1,
+       d.dead_letter_id, d.source_table, d.source_id, d.stream_id
+FROM (
+    SELECT DISTINCT ON (d.source_table, d.source_id) d.dead_letter_id, d.source_table, d.source_id, d.stream_id,
+           CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' END AS event_id
+    FROM passing AS d
+    WHERE $19 OR d.recovered_at IS NULL AND d.recovery_status <> 3
+    ORDER BY d.source_table, d.source_id, d.recovered_at IS NULL AND d.recovery_status <> 3 DESC, d.dead_lettered_at DESC
+) AS d

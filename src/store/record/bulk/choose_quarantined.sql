@@ -1,0 +1,31 @@
+-- needs: whizbang_operator
+-- Makes the rows that quarantines of a stream have parked, and that nothing of ours has scheduled or moved since, the members
+-- of an operation, in the order in which they were parked. What a release had to leave parked is there again for the next.
+-- $1 operation  $2 service  $3 stream
+INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
+SELECT $1, row_number() OVER (ORDER BY p.operation_id, p.ordinal) - 1, p.message_id,
+       CASE p.source_table WHEN 'perspective' THEN 'wh_perspective_events' ELSE 'wh_' || p.source_table END,
+       p.message_id, p.stream_id
+FROM (
+    SELECT DISTINCT ON (i.source_table, i.message_id)
+        o.operation_id, o.selection, i.ordinal, i.source_table, i.message_id, i.stream_id
+    FROM (
+        SELECT DISTINCT i.message_id
+        FROM whizbang_operator.operations AS o
+        JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id AND i.result = 'done'
+        WHERE o.service = $2 AND o.action = 'park' AND o.selection ->> 'quarantine' = $3::text
+    ) AS parked
+    JOIN whizbang_operator.items AS i ON i.message_id = parked.message_id AND i.result = 'done'
+    JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
+    -- As in service/parks/latest.sql.
+    WHERE o.service = $2 AND o.action IN ('park', 'unpark', 'retry', 'promote', 'replay')
+      AND (
+          SELECT true
+          FROM whizbang_operator.operations AS u
+          JOIN whizbang_operator.items AS back ON back.operation_id = u.operation_id AND back.ordinal = -1 - i.ordinal
+          WHERE u.action = 'undo' AND u.parameters ->> 'operation' = i.operation_id::text AND back.result = 'done'
+          LIMIT 1
+      ) IS NULL
+    ORDER BY i.source_table, i.message_id, o.settled_at DESC NULLS FIRST, o.operation_id DESC
+) AS p
+WHERE p.selection ->> 'quarantine' = $3::text

@@ -1,0 +1,17 @@
+-- needs: wh_dead_letters, whizbang_operator
+-- with: service/dead_letters/passing.sql
+-- As choose_dead_letters.sql, of those alone that the service's sweep for a generation would take.
+-- $18 operation  $19 generation  $20 statuses that the sweep leaves alone
+INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
+SELECT $18,
+       row_number() OVER (
+           ORDER BY d.stream_id,
+               CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' END COLLATE "C",
+               d.source_id, d.dead_letter_id
+       ) - 1,
+       d.dead_letter_id, d.source_table, d.source_id, d.stream_id
+FROM passing AS d
+WHERE d.recovered_at IS NULL
+  AND d.recovery_status <> ALL ($20::int[])
+  AND d.operator_disposition <> 2
+  AND $19 <> ALL (d.retried_on_generations)

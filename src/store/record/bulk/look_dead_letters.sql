@@ -1,0 +1,14 @@
+-- needs: wh_dead_letters
+-- with: service/dead_letters/passing.sql
+-- What would become the members of an operation, by table, reason and type. For whoever may only look; the conditions are
+-- those of choose_dead_letters.sql, choose_swept.sql and choose_finished.sql.
+-- $18 generation of a sweep (null: no sweep)  $19 statuses that the sweep leaves alone  $20 the finished alone
+SELECT d.source_table, d.failure_reason, d.message_type,
+       count(*) AS count, min(d.dead_lettered_at) AS oldest_at, max(d.dead_lettered_at) AS newest_at
+FROM passing AS d
+WHERE ($18::text IS NULL OR d.recovered_at IS NULL
+       AND d.recovery_status <> ALL ($19::int[])
+       AND d.operator_disposition <> 2
+       AND $18 <> ALL (d.retried_on_generations))
+  AND (NOT $20 OR d.recovered_at < $11 OR d.recovered_at IS NULL AND d.recovery_status IN (3, 4))
+GROUP BY 1, 2, 3

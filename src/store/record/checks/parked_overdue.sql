@@ -1,0 +1,32 @@
+-- needs: whizbang_operator, wh_outbox, wh_perspective_events
+-- with: service/shapes/inbox_*.sql
+-- Rows that an operation of ours parked until a time that came a minute ago or earlier, and that nothing has claimed or
+-- scheduled since. A minute is what a claim may take.
+-- $1 service
+, parked AS (
+    SELECT DISTINCT i.source_table, i.message_id, (i.after ->> 'scheduled_for')::timestamptz AS until
+    FROM whizbang_operator.operations AS o
+    JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
+    WHERE o.service = $1 AND o.action = 'park' AND o.parameters ->> 'until' <> 'infinity'
+      AND i.result = 'done' AND (i.after ->> 'scheduled_for')::timestamptz < now() - interval '1 minute'
+), overdue AS (
+    SELECT p.message_id, p.until
+    FROM parked AS p
+    JOIN wh_outbox AS w ON w.message_id = p.message_id
+    WHERE p.source_table = 'outbox'
+      AND w.scheduled_for = p.until AND w.instance_id IS NULL AND w.processed_at IS NULL
+    UNION ALL
+    SELECT p.message_id, p.until
+    FROM parked AS p
+    JOIN inbox_states AS w ON w.message_id = p.message_id
+    WHERE p.source_table = 'inbox'
+      AND w.scheduled_for = p.until AND w.instance_id IS NULL AND w.processed_at IS NULL
+    UNION ALL
+    SELECT p.message_id, p.until
+    FROM parked AS p
+    JOIN wh_perspective_events AS w ON w.event_work_id = p.message_id
+    WHERE p.source_table = 'perspective'
+      AND w.scheduled_for = p.until AND w.instance_id IS NULL AND w.processed_at IS NULL
+)
+SELECT count(*) AS rows, min(o.until) AS until, (array_agg(o.message_id ORDER BY o.until, o.message_id))[1] AS first
+FROM overdue AS o

@@ -1,0 +1,28 @@
+-- needs: wh_outbox, wh_inbox, wh_perspective_events, wh_dead_letters, whizbang_operator
+-- also with: service/shapes/no_dead_letters.sql
+-- Items whose images are needed still: their messages are in a work table, or dead and not recovered. An unpark, a replay
+-- and an undo go by them.
+-- $1 operations  $2 their chunks, one entry a part
+SELECT i.operation_id, i.chunk, i.ordinal
+FROM unnest($1::uuid[], $2::int[]) AS part (id, chunk)
+CROSS JOIN LATERAL (
+    -- Apart, for no index serves both.
+    SELECT i.* FROM whizbang_operator.items AS i WHERE i.operation_id = part.id AND i.chunk = part.chunk
+    UNION ALL
+    SELECT i.* FROM whizbang_operator.items AS i
+    WHERE i.operation_id = part.id AND i.chunk IS NULL AND part.chunk IS NULL
+) AS i
+CROSS JOIN LATERAL (
+    SELECT ARRAY[i.message_id, (i.after ->> 'message_id')::uuid] AS ids
+) AS message
+WHERE (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
+  AND coalesce(
+      (SELECT true FROM wh_outbox AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
+      (SELECT true FROM wh_inbox AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
+      (SELECT true FROM wh_perspective_events AS w WHERE w.event_work_id = i.message_id LIMIT 1),
+      (SELECT true FROM wh_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id AND d.recovered_at IS NULL),
+      (SELECT true FROM wh_dead_letters AS d
+       WHERE d.source_table IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
+         AND d.source_id = i.message_id AND d.recovered_at IS NULL
+       LIMIT 1)
+  )

@@ -1,0 +1,18 @@
+-- needs: wh_dead_letters
+-- with: service/dead_letters/passing.sql
+-- Dead letters whole, as lines of JSON, oldest first: as many as have room, and one at the least.
+-- $18 after this id  $19 limit  $20 bytes of lines  $21 only these dead letters
+SELECT p.id, p.line
+FROM (
+    SELECT l.*, sum(octet_length(l.line)) OVER (ORDER BY l.id ROWS UNBOUNDED PRECEDING) - octet_length(l.line) AS before
+    FROM (
+        SELECT d.dead_letter_id AS id, row_to_json(d)::text AS line
+        FROM passing AS d
+        WHERE ($18::uuid IS NULL OR d.dead_letter_id > $18)
+          AND ($21::uuid[] IS NULL OR d.dead_letter_id = ANY ($21))
+        ORDER BY d.dead_letter_id
+        LIMIT $19
+    ) AS l
+) AS p
+WHERE p.before < $20
+ORDER BY p.id

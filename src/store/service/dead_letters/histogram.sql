@@ -1,0 +1,32 @@
+-- needs: wh_dead_letters
+-- with: service/dead_letters/needs_you.sql
+-- Dead letters counted by what $20 says. There are only two keys, a number and a text, because each key slows the grouping down.
+-- $20 what to group by  $21 bounds of the groups of age  $22 group by error texts  $23 their length
+-- $24 only so many groups, those with the most first (null: all)
+SELECT CASE WHEN NOT $22 THEN coalesce(g.number::text, g.word) END AS key, CASE WHEN $22 THEN g.word END AS error,
+       g.count, g.needs_you, g.oldest, g.newest,
+       count(*) OVER () AS groups, (sum(g.count) OVER ())::bigint AS total
+FROM (
+    SELECT k.number, k.word,
+           count(*) AS count, count(*) FILTER (WHERE k.needs_you) AS needs_you,
+           min(k.dead_lettered_at) AS oldest, max(k.dead_lettered_at) AS newest
+    FROM (
+        SELECT
+            d.dead_lettered_at, d.needs_you,
+            CASE $20
+                WHEN 'reason' THEN d.failure_reason
+                WHEN 'status' THEN d.recovery_status
+                WHEN 'age' THEN width_bucket(d.dead_lettered_at, $21::timestamptz[])
+            END AS number,
+            CASE $20
+                WHEN 'type' THEN d.message_type
+                WHEN 'generation' THEN d.generation
+                WHEN 'stream' THEN d.stream_id::text
+                WHEN 'error' THEN left(d.error_text, $23)
+            END AS word
+        FROM letters AS d
+    ) AS k
+    GROUP BY k.number, k.word
+) AS g
+ORDER BY CASE WHEN $24::bigint IS NOT NULL THEN g.count END DESC
+LIMIT $24

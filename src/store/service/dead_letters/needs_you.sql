@@ -1,0 +1,15 @@
+-- needs: wh_dead_letters
+-- with: service/dead_letters/passing.sql
+-- The dead letters that pass a filter, and which of them wait for a person: nobody has decided about them, and the service does
+-- not put them back by itself (facts §3.1), because they are not pending, it does not know their table, or its tries are used up.
+-- $18 status 1 is that of a message that waits in its queue (facts §6.31)
+-- $19 how often the service tries for each failure reason, from 0 on; the last entry serves all others
+, letters AS NOT MATERIALIZED (
+    SELECT d.*,
+           d.recovered_at IS NULL AND d.recovery_status NOT BETWEEN 3 AND 4 AND d.operator_disposition NOT BETWEEN 2 AND 3
+           AND (d.recovery_status <> 1 OR NOT $18)
+           AND (d.recovery_status <> 0
+                OR d.source_table NOT IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
+                OR d.recovery_attempts >= coalesce(($19::int[])[d.failure_reason + 1], ($19)[cardinality($19)])) AS needs_you
+    FROM passing AS d
+)

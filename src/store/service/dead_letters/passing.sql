@@ -1,0 +1,66 @@
+-- needs: wh_dead_letters, wh_event_store
+-- The dead letters that pass a filter: goes before every statement that says `with: service/dead_letters/passing.sql`, and is
+-- planned as a part of it. This is the one place where the filter is written down; what only the program
+-- can judge (signature, verdict) comes in as the cases that pass.
+-- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
+-- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 least $9 most attempts  $10 never attempted
+-- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
+-- $14 source tables  $15 recovery statuses; -1: nobody has decided about it; -2: the same where a message that waits in its
+-- queue has status 1 (facts §6.31)  $16 generations
+-- $17 cases that pass, and rows whose history turns theirs (null: any); see judged.rs
+WITH passing AS NOT MATERIALIZED (
+    SELECT d.*
+    FROM wh_dead_letters AS d
+    -- where more is asked:
+    WHERE ($1::int[] IS NULL OR d.failure_reason = ANY ($1))
+      AND ($2::text[] IS NULL OR d.message_type LIKE ANY ($2))
+      AND ($3::text[] IS NULL OR d.destination LIKE ANY ($3))
+      AND ($4::text[] IS NULL OR d.perspective_name LIKE ANY ($4))
+      AND ($5::uuid[] IS NULL OR d.stream_id = ANY ($5))
+      AND ($6::text[] IS NULL OR d.error_text LIKE ANY ($6))
+      AND ($7::text[] IS NULL OR d.error_text ~ ANY ($7))
+      AND ($8::int IS NULL OR d.attempts_when_dlq >= $8)
+      AND ($9::int IS NULL OR d.attempts_when_dlq <= $9)
+      AND (NOT $10 OR d.attempts_when_dlq = 0)
+      AND ($11::timestamptz IS NULL OR d.dead_lettered_at < $11)
+      AND ($12::timestamptz IS NULL OR d.dead_lettered_at > $12)
+      AND ($13::jsonb IS NULL OR NOT EXISTS (
+          SELECT FROM jsonb_to_recordset($13) AS wanted (path text[], value text)
+          CROSS JOIN LATERAL (
+              -- What it saved, or what its last current hop tells (facts §3.6). A projection has the scope of its event.
+              SELECT coalesce(nullif(d.envelope -> 'scope', 'null'), (
+                  SELECT hop.value #> '{sc,v,Sc}'
+                  FROM jsonb_array_elements(
+                      CASE WHEN jsonb_typeof(d.envelope #> '{event_data,h}') = 'array' THEN d.envelope #> '{event_data,h}' ELSE '[]' END
+                  ) WITH ORDINALITY AS hop (value, place)
+                  WHERE hop.value -> 'ty' IS DISTINCT FROM '1' AND jsonb_typeof(hop.value #> '{sc,v,Sc}') = 'object'
+                  ORDER BY hop.place DESC
+                  LIMIT 1
+              ), (
+                  SELECT e.scope FROM wh_event_store AS e
+                  WHERE d.source_table = 'wh_perspective_events'
+                    AND e.event_id = substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
+              )) AS scope
+              OFFSET 0
+          ) AS told
+          WHERE d.metadata #>> wanted.path IS DISTINCT FROM wanted.value
+            AND d.envelope -> 'event_data' #>> wanted.path IS DISTINCT FROM wanted.value
+            AND d.envelope -> 'metadata' #>> wanted.path IS DISTINCT FROM wanted.value
+            AND CASE wanted.path[1] WHEN 'metadata' THEN d.metadata WHEN 'body' THEN d.envelope -> 'event_data' WHEN 'payload' THEN d.envelope #> '{event_data,p}' END
+                #>> wanted.path[2:] IS DISTINCT FROM wanted.value
+            AND CASE wanted.path[1] WHEN 'metadata' THEN d.envelope -> 'metadata' END
+                #>> wanted.path[2:] IS DISTINCT FROM wanted.value
+            AND told.scope #>> wanted.path IS DISTINCT FROM wanted.value
+            AND CASE wanted.path[1] WHEN 'scope' THEN told.scope END #>> wanted.path[2:] IS DISTINCT FROM wanted.value
+      ))
+      AND ($14::text[] IS NULL OR d.source_table = ANY ($14))
+      AND ($15::int[] IS NULL OR d.recovery_status = ANY ($15)
+          OR $15 && '{-1,-2}' AND d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition NOT IN (2, 3)
+             AND (d.recovery_status <> 1 OR -1 = ANY ($15)))
+      AND ($16::text[] IS NULL OR d.generation = ANY ($16))
+      AND ($17::text[] IS NULL
+          OR (concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type)) = ANY ($17))
+          <> (concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type), ' ',
+                     d.source_table, ' ', d.dead_letter_id) = ANY ($17)))
+    -- end
+)

@@ -1,0 +1,10 @@
+-- with: service/find/next_*.sql
+-- Those of the next rows that have a text, and in any case a row that says how many were looked at, and where the next ones begin.
+SELECT seen.count AS seen, seen.last, hit.id, hit.stream_id, hit.message_type, hit.at, left(hit.error, 4000) AS error,
+       hit.body, hit.metadata, hit.scope
+FROM (SELECT (SELECT count(*) FROM next) AS count, (SELECT n.id FROM next AS n ORDER BY n.id LIMIT 1) AS last) AS seen
+LEFT JOIN LATERAL (
+    SELECT n.*
+    FROM next AS n
+    WHERE n.error ~* $3 OR n.body::text ~* $4 OR n.metadata::text ~* $4 OR n.scope::text ~* $4
+) AS hit ON true

@@ -1,0 +1,17 @@
+-- needs: wh_dead_letters
+-- with: service/shapes/events_*.sql
+-- The next dead letters to be searched, newest first, those of projections with their events: goes before `service/find/having.sql`, and
+-- is planned as a part of it.
+-- $1 those before this id  $2 so many  $3 the text as a regular expression  $4 the same as JSON writes it
+, next AS MATERIALIZED (
+    SELECT d.dead_letter_id AS id, d.stream_id, d.message_type, d.dead_lettered_at AS at, d.error_text AS error,
+           coalesce(d.envelope -> 'event_data', jsonb_build_object('event', e.event_data)) AS body,
+           coalesce(d.envelope -> 'metadata', d.metadata) AS metadata, coalesce(d.envelope -> 'scope', e.scope) AS scope
+    FROM wh_dead_letters AS d
+    LEFT JOIN events AS e
+        ON d.source_table = 'wh_perspective_events'
+        AND e.event_id = substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
+    WHERE d.dead_letter_id < $1
+    ORDER BY d.dead_letter_id DESC
+    LIMIT $2
+)

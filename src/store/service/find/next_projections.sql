@@ -1,0 +1,14 @@
+-- needs: wh_perspective_events
+-- with: service/shapes/events_*.sql
+-- The next work of projections that failed, newest first, with its events: goes before `service/find/having.sql`, and is planned as a part
+-- of it. What waits for the first time is found by its event.
+-- $1 those before this id  $2 so many  $3 the text as a regular expression  $4 the same as JSON writes it
+, next AS MATERIALIZED (
+    SELECT w.event_work_id AS id, w.stream_id, w.perspective_name::text AS message_type, w.created_at AS at, w.error,
+           jsonb_build_object('p', e.event_data) AS body, NULL::jsonb AS metadata, e.scope
+    FROM wh_perspective_events AS w
+    LEFT JOIN events AS e ON e.event_id = w.event_id
+    WHERE w.processed_at IS NULL AND w.error IS NOT NULL AND w.event_work_id < $1
+    ORDER BY w.event_work_id DESC
+    LIMIT $2
+)

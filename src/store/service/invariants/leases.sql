@@ -1,0 +1,11 @@
+-- with: service/shapes/work.sql
+-- Work rows whose lease is of an instance that is gone: one that still runs, or that nobody took over for 10 minutes.
+-- $1 limit  $2 the instances that may hold leases
+SELECT w.id::text AS key,
+       jsonb_build_object(
+           'table', w.name, 'stream_id', w.stream_id, 'instance_id', w.instance_id, 'lease_expiry', w.lease_expiry
+       ) AS details
+FROM work AS w
+WHERE w.processed_at IS NULL AND w.instance_id IS NOT NULL AND w.instance_id <> ALL ($2)
+  AND (w.lease_expiry IS NULL OR w.lease_expiry >= now() OR w.lease_expiry < now() - interval '10 minutes')
+LIMIT $1

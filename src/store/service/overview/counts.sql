@@ -1,0 +1,24 @@
+-- with: service/overview/rows_*.sql
+-- Counts the unprocessed rows of one work table by the states of `WorkRow::state`.
+-- Most rows have neither an instance nor a time, so each condition tests for null first. That is faster than grouping by state.
+-- $1 tries that make a poison candidate
+SELECT count(*) AS total,
+       count(w.coalesce_group) AS coalescing,
+       count(*) FILTER (WHERE held AND w.coalesce_group IS NULL) AS leased,
+       count(*) FILTER (WHERE delayed) AS delayed,
+       count(*) FILTER (WHERE delayed AND w.scheduled_for = 'infinity') AS parked,
+       count(*) FILTER (WHERE delayed AND w.scheduled_for <> 'infinity' AND failed) AS retrying,
+       count(*) FILTER (WHERE failed) AS failed,
+       count(*) FILTER (WHERE w.tries >= $1) AS poison,
+       count(*) FILTER (
+           WHERE w.instance_id IS NOT NULL AND w.lease_expiry IS NULL
+              OR w.coalesce_group IS NOT NULL AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes'
+       ) AS hidden,
+       min(w.created_at) AS oldest,
+       min(w.created_at) FILTER (WHERE NOT held AND NOT delayed AND w.coalesce_group IS NULL) AS oldest_waiting
+FROM unprocessed AS w,
+     LATERAL (SELECT (w.status & 32768) = 32768) AS status (failed),
+     LATERAL (SELECT w.instance_id IS NOT NULL AND (w.lease_expiry IS NULL OR w.lease_expiry >= now())) AS lease (held),
+     LATERAL (
+         SELECT w.scheduled_for IS NOT NULL AND w.scheduled_for > now() AND NOT held AND w.coalesce_group IS NULL
+     ) AS schedule (delayed)

@@ -1,0 +1,21 @@
+-- with: service/work_rows/passing_*.sql
+-- Failed rows of one work table, counted by what $18 says.
+-- $18 what to group by  $19 bounds of the groups of age  $20 group by error texts as well  $21 their length
+SELECT row.key, row.error, count(*) AS count, min(row.created_at) AS oldest, max(row.created_at) AS newest
+FROM (
+    SELECT
+        p.created_at,
+        CASE $18
+            WHEN 'reason' THEN p.failure_reason::text
+            WHEN 'attempts' THEN p.tries::text
+            WHEN 'type' THEN coalesce(p.message_type, p.perspective_name)
+            WHEN 'destination' THEN p.destination
+            WHEN 'table' THEN p.source_table
+            WHEN 'tenant' THEN p.tenant
+            WHEN 'age' THEN width_bucket(p.created_at, $19::timestamptz[])::text
+        END AS key,
+        CASE WHEN $20 THEN left(p.error, $21) END AS error
+    FROM passing AS p
+    WHERE (p.status & 32768) = 32768
+) AS row
+GROUP BY row.key, row.error

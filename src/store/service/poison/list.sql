@@ -1,0 +1,23 @@
+-- with: service/work_rows/passing_*.sql
+-- Poison candidates of one work table: most tries first, then oldest.
+-- A partial index on attempts above 5 serves it, for the least attempts are known when the statement is planned.
+-- Long texts are cut only for the rows that are left.
+-- $18 $19 time and id of the last row shown  $20 tables of which a row with the same tries, time and id is still to come
+-- $21 limit  $22 length of the error text  $23 tries of the last row shown
+SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_type, row.destination,
+       row.handler_name, row.perspective_name, row.event_id, row.status, row.attempts, row.failures,
+       left(row.error, $22) AS error, row.failure_reason, row.instance_id, row.lease_expiry, row.scheduled_for,
+       row.created_at, row.processed_at, row.partition_number, row.coalesce_group,
+       CASE WHEN row.metadata::text ILIKE '%scheduleid%' THEN row.metadata END AS schedule, row.state_missing
+FROM (
+    SELECT p.*
+    FROM passing AS p
+    -- where more is asked:
+    WHERE $19::uuid IS NULL OR p.tries <= $23::int AND (
+              p.tries < $23 OR (p.created_at, p.message_id) > ($18::timestamptz, $19)
+              OR (p.created_at, p.message_id) = ($18, $19) AND p.source_table = ANY ($20::text[])
+          )
+    -- end
+    ORDER BY p.tries DESC, p.created_at, p.message_id
+    LIMIT $21
+) AS row

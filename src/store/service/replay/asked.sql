@@ -1,0 +1,19 @@
+-- needs: wh_dead_letters
+-- Which messages the ids name, as those of dead letters or as their own, with every source table from which the same work
+-- can run. Goes before every statement that says `with: service/replay/asked.sql`, and is planned as a part of it. The source tables
+-- are named because the index on (source_table, source_id, ..) begins with them.
+-- $1 ids
+WITH exact AS MATERIALIZED (
+    SELECT d.dead_letter_id, d.source_table, d.source_id FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($1)
+), asked AS MATERIALIZED (
+    SELECT e.source_table, e.source_id FROM exact AS e
+    UNION
+    SELECT CASE e.source_table WHEN 'broker' THEN 'wh_inbox' ELSE 'broker' END, e.source_id
+    FROM exact AS e
+    WHERE e.source_table IN ('wh_inbox', 'broker')
+    UNION
+    SELECT source.source_table, given.id
+    FROM unnest($1::uuid[]) AS given (id)
+    CROSS JOIN (VALUES ('wh_outbox'), ('wh_inbox'), ('broker'), ('wh_perspective_events')) AS source (source_table)
+    WHERE NOT EXISTS (SELECT FROM exact AS e WHERE e.dead_letter_id = given.id)
+)

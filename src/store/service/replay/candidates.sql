@@ -1,0 +1,23 @@
+-- needs: wh_dead_letters
+-- with: service/replay/asked.sql
+-- All dead letters of the messages that the ids name. By the index they are looked up one by one, for joined the table is
+-- read through for some thousands of them; where there is no index it has to be.
+-- Without their error texts, which are large and which few are asked for (error_texts.sql).
+-- $2 there is an index on the source
+SELECT d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
+       d.failure_reason, NULL::text AS error_text, d.attempts_when_dlq AS attempts,
+       d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
+       d.recovered_at, d.generation, d.operator_disposition AS disposition, d.error_fingerprint::text
+FROM (
+    SELECT d.*
+    FROM asked
+    CROSS JOIN LATERAL (
+        SELECT * FROM wh_dead_letters AS d WHERE d.source_table = asked.source_table AND d.source_id = asked.source_id OFFSET 0
+    ) AS d
+    WHERE $2
+    UNION ALL
+    SELECT d.*
+    FROM asked
+    JOIN wh_dead_letters AS d ON d.source_table = asked.source_table AND d.source_id = asked.source_id
+    WHERE NOT $2
+) AS d

@@ -1,0 +1,10 @@
+-- needs: wh_dead_letters
+-- then: service/writes/rows/give.sql on wh_dead_letters
+-- Dead letters as they were before another one of their message settled them, where nobody decided about them since.
+-- $1 their images
+WITH given AS MATERIALIZED (
+    SELECT d.dead_letter_id AS id, image.was AS image
+    FROM unnest($1::jsonb[]) AS image (was)
+    JOIN wh_dead_letters AS d ON d.dead_letter_id = (image.was ->> 'dead_letter_id')::uuid
+    WHERE d.recovery_status = 2 AND d.operator_disposition = 2 AND d.recovered_at IS NULL
+)

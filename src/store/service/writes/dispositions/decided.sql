@@ -1,0 +1,20 @@
+-- needs: wh_dead_letters
+-- then: service/writes/rows/give.sql on wh_dead_letters
+-- What no function of the service writes, where its function did what it should: they report nothing. Where only the
+-- service puts inbox messages back, one that a person asks for (disposition 1) has all its recoveries again: with none left it
+-- would be held at once.
+-- $1 ids  $2 the status that the function left  $3 disposition  $4 actor  $5 text of the note
+-- $6 only the service puts inbox messages back
+WITH given AS MATERIALIZED (
+    SELECT d.dead_letter_id AS id, jsonb_build_object(
+        'recovery_attempts', CASE WHEN $6 AND $3 = 1 AND d.source_table IN ('wh_inbox', 'broker') THEN 0 ELSE d.recovery_attempts END,
+        'operator_disposition', $3::int,
+        'operator_actor', $4::text,
+        'operator_notes', coalesce(d.operator_notes || E'\n', '')
+            || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $4 || ': ' || $5::text
+    ) AS image
+    FROM wh_dead_letters AS d
+    WHERE d.dead_letter_id = ANY ($1)
+      AND d.recovered_at IS NULL
+      AND d.recovery_status = $2
+)

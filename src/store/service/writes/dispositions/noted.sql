@@ -1,0 +1,13 @@
+-- needs: wh_dead_letters
+-- then: service/writes/rows/give.sql on wh_dead_letters
+-- Dead letters with one more line in their notes.
+-- $1 ids  $2 actor  $3 text of the note
+WITH given AS MATERIALIZED (
+    SELECT d.dead_letter_id AS id, jsonb_build_object(
+        'operator_actor', $2::text,
+        'operator_notes', coalesce(d.operator_notes || E'\n', '')
+            || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || $2 || ': ' || $3::text
+    ) AS image
+    FROM wh_dead_letters AS d
+    WHERE d.dead_letter_id = ANY ($1)
+)

@@ -1,0 +1,19 @@
+-- needs: wh_dead_letters
+-- then: service/writes/rows/put_in.sql on wh_dead_letters
+-- A dead letter like another one, of a new message with another body; for as long as it takes to replay it. None where the
+-- other one's body is not the one that was edited. Its body names the new message where it named the old one.
+-- $1 dead letter  $2 the id of the new one  $3 its message id  $4 the body that was edited  $5 its new body
+WITH given AS (
+    SELECT $2::uuid AS id, to_jsonb(d) || jsonb_build_object(
+        'dead_letter_id', $2::uuid, 'source_id', $3::uuid,
+        'envelope', d.envelope || jsonb_build_object('event_data', CASE
+            WHEN body.new ->> 'id' = d.source_id::text THEN jsonb_set(body.new, '{id}', to_jsonb($3::uuid))
+            ELSE body.new
+        END)
+    ) AS image
+    FROM wh_dead_letters AS d
+    CROSS JOIN (SELECT $5::text::jsonb AS new) AS body
+    WHERE d.dead_letter_id = $1
+      AND d.recovered_at IS NULL
+      AND d.envelope -> 'event_data' = $4::text::jsonb
+)

@@ -1,0 +1,19 @@
+-- needs: wh_inbox, wh_inbox_state.recovered_from_dead_letter_id, wh_dead_letters
+-- with: service/writes/replay/replayed.sql
+-- As came_out_linked_outbox.sql, of the inbox.
+SELECT found.id, found.wrong
+FROM (
+    SELECT r.dead_letter_id AS id, CASE
+        WHEN s.recovered_from_dead_letter_id IS DISTINCT FROM r.dead_letter_id THEN 'its message names another dead letter'
+        WHEN d.recovery_status <> 1 OR d.recovered_at IS NOT NULL THEN 'the dead letter is not linked to its message'
+        WHEN w.handler_name IS DISTINCT FROM r.known ->> 'handler_name' THEN 'handler_name'
+        WHEN w.is_event <> (r.known ->> 'is_event')::boolean THEN 'is_event'
+        WHEN w.scope IS DISTINCT FROM nullif(r.known -> 'scope', 'null') THEN 'scope'
+        WHEN w.flags <> (r.known ->> 'flags')::int THEN 'flags'
+    END AS wrong
+    FROM replayed AS r
+    CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = r.dead_letter_id OFFSET 0) AS d
+    LEFT JOIN LATERAL (SELECT * FROM wh_inbox AS w WHERE w.message_id = r.source_id OFFSET 0) AS w ON true
+    LEFT JOIN LATERAL (SELECT * FROM wh_inbox_state AS s WHERE s.message_id = r.source_id OFFSET 0) AS s ON true
+) AS found
+WHERE found.wrong IS NOT NULL

@@ -1,0 +1,18 @@
+-- needs: wh_event_body, function wh_recover_dead_letter
+-- with: service/writes/replay/replayed.sql
+-- then: service/writes/rows/give.sql on wh_dead_letters
+-- Dead letters of the outbox with all that makes a whole message, so that the service's own recovery puts that back: one from before
+-- October 2026 has the body alone (facts §1.9). A replayed message waits neither for its old time nor for coalescing.
+, given AS MATERIALIZED (
+    SELECT r.dead_letter_id AS id, jsonb_build_object('envelope', whole.envelope) AS image
+    FROM replayed AS r
+    CROSS JOIN LATERAL (
+        SELECT r.envelope || jsonb_build_object(
+            'event_data', coalesce(r.envelope -> 'event_data', (SELECT b.event_data FROM wh_event_body AS b WHERE b.event_id = r.source_id)),
+            'metadata', coalesce(r.envelope -> 'metadata', '{}'),
+            'envelope_type', r.known -> 'envelope_type', 'is_event', r.known -> 'is_event', 'flags', r.known -> 'flags',
+            'scope', r.known -> 'scope', 'priority', r.known -> 'priority', 'scheduled_for', NULL, 'coalesce_group', NULL
+        ) AS envelope
+    ) AS whole
+    WHERE r.source_table = 'wh_outbox' AND r.envelope IS DISTINCT FROM whole.envelope
+)

@@ -1,0 +1,25 @@
+-- needs: wh_dead_letters
+-- with: service/replay/asked.sql
+-- Locks what candidates.sql finds, in no order, for it waits for nothing; of outbox messages with the stream.
+-- $2 there is an index on the source
+SELECT d.id, CASE d.source_table WHEN 'wh_outbox' THEN d.stream_id END AS stream_id
+FROM (
+    SELECT d.*
+    FROM asked
+    CROSS JOIN LATERAL (
+        SELECT d.dead_letter_id AS id, d.source_table, d.stream_id
+        FROM wh_dead_letters AS d
+        WHERE d.source_table = asked.source_table AND d.source_id = asked.source_id
+        FOR UPDATE SKIP LOCKED
+    ) AS d
+    WHERE $2
+    UNION ALL
+    SELECT d.*
+    FROM (
+        SELECT d.dead_letter_id AS id, d.source_table, d.stream_id
+        FROM asked
+        JOIN wh_dead_letters AS d ON d.source_table = asked.source_table AND d.source_id = asked.source_id
+        FOR UPDATE OF d SKIP LOCKED
+    ) AS d
+    WHERE NOT $2
+) AS d

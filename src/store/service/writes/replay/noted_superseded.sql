@@ -1,0 +1,17 @@
+-- needs: wh_dead_letters, whizbang_operator
+-- then: service/writes/rows/give.sql on wh_dead_letters
+-- Dead letters that were given up for a replay, with a note that says why, as the other decisions write it (decided.sql).
+-- $1 dead letters  $2 the one replayed instead of each  $3 operation
+WITH given AS MATERIALIZED (
+    SELECT d.dead_letter_id AS id, jsonb_build_object(
+        'operator_disposition', 3,
+        'operator_actor', o.actor,
+        'operator_notes', coalesce(d.operator_notes || E'\n', '')
+            || to_char(now() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"') || ' ' || o.actor
+            || ': give-up: superseded by the replay of ' || item.replayed || ': ' || o.reason || coalesce(' [' || o.ticket || ']', '')
+    ) AS image
+    FROM unnest($1::uuid[], $2::uuid[]) AS item (id, replayed)
+    JOIN wh_dead_letters AS d ON d.dead_letter_id = item.id
+    JOIN whizbang_operator.operations AS o ON o.operation_id = $3
+    WHERE d.recovery_status = 4 AND d.recovered_at IS NULL
+)

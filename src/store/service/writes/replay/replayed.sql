@@ -1,0 +1,77 @@
+-- needs: wh_dead_letters, wh_event_store, whizbang_operator, function compute_partition
+-- The dead letters to put back, with what a waiting row is made of. Goes before every statement that says
+-- `with: service/writes/replay/replayed.sql`; each is worked out once, however often that names its columns.
+-- These make rows by column name, so that one statement serves every era. Later objects win: what the body in its envelope
+-- and the type of the message tell (facts §3.6), what the event store tells, what the dead letter saved, what live rows tell, the
+-- before-image ("known"), what a replay sets. What a waiting row has not is left out of the image.
+-- $1 dead letters  $2 the time each gets  $3 the operation of each before-image  $4 its ordinal
+-- $5 what was inferred for each  $6 restore the priority
+WITH replayed AS MATERIALIZED (
+    SELECT d.dead_letter_id, d.source_table, d.source_id, d.destination, d.message_type, d.perspective_name, d.envelope, item.placed_at,
+           stream.id AS stream_id, compute_partition(stream.id) AS partition_number,
+           told.columns || coalesce(event.columns, '{}') || saved.columns || item.inferred || known.columns AS known,
+           coalesce((image.before ->> 'status')::int, (item.inferred ->> 'status')::int, 0) & ~32768 AS status,
+           CASE WHEN $6 THEN coalesce(known.columns ->> 'priority', item.inferred ->> 'priority', saved.columns ->> 'priority', told.columns ->> 'priority')::int
+                ELSE 250 END AS priority
+    FROM unnest($1::uuid[], $2::timestamptz[], $3::uuid[], $4::int[], $5::jsonb[])
+        AS item (dead_letter_id, placed_at, operation_id, ordinal, inferred)
+    CROSS JOIN LATERAL (
+        SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id AND d.recovered_at IS NULL OFFSET 0
+    ) AS d
+    CROSS JOIN LATERAL (
+        -- The all-zero id of old producers is none, but the item of a projection has to have a stream.
+        SELECT CASE
+                   WHEN d.source_table = 'wh_perspective_events' THEN d.stream_id
+                   ELSE nullif(d.stream_id, '00000000-0000-0000-0000-000000000000')
+               END AS id
+    ) AS stream
+    CROSS JOIN LATERAL (
+        -- What the dead letter saved is not read from its body.
+        SELECT jsonb_build_object(
+            'envelope_type', format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', d.message_type),
+            'is_event', false, 'flags', 0,
+            'scope', CASE WHEN NOT d.envelope ? 'is_event' THEN (
+                -- The last current hop that has one; a hop of type 1 tells only what caused the message.
+                SELECT hop.value #> '{sc,v,Sc}'
+                FROM jsonb_array_elements(
+                    CASE WHEN jsonb_typeof(d.envelope #> '{event_data,h}') = 'array' THEN d.envelope #> '{event_data,h}' ELSE '[]' END
+                ) WITH ORDINALITY AS hop (value, place)
+                WHERE hop.value -> 'ty' IS DISTINCT FROM '1' AND jsonb_typeof(hop.value #> '{sc,v,Sc}') = 'object'
+                ORDER BY hop.place DESC
+                LIMIT 1
+            ) END,
+            'priority', CASE WHEN NOT d.envelope ? 'is_event' OR d.envelope ->> 'priority' IS NULL
+                THEN coalesce(substring(d.envelope #>> '{event_data,pri}' FROM '^\d{1,9}$'), '150')::int END
+        ) || CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN jsonb_build_object(
+            'handler_name', left(substring(regexp_replace(d.message_type, '[`,[].*$', '') FROM '[^.+]+$'), 493) || 'Handler',
+            'source_service_id', substring(d.envelope #>> '{event_data,sid}' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$'),
+            'source_commit_sequence', coalesce(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$'), '0')::bigint
+        ) ELSE '{}' END AS columns
+    ) AS told
+    CROSS JOIN LATERAL (
+        -- Since October 2026 a dead letter keeps these (facts §1.9).
+        SELECT CASE WHEN d.envelope ? 'is_event' THEN jsonb_strip_nulls(jsonb_build_object(
+            'envelope_type', d.envelope -> 'envelope_type', 'is_event', d.envelope -> 'is_event', 'flags', d.envelope -> 'flags',
+            'priority', d.envelope -> 'priority'
+        )) || jsonb_build_object('scope', d.envelope -> 'scope') ELSE '{}' END AS columns
+    ) AS saved
+    LEFT JOIN LATERAL (
+        SELECT i.before
+        FROM whizbang_operator.items AS i
+        WHERE i.operation_id = item.operation_id AND i.ordinal = item.ordinal
+        OFFSET 0
+    ) AS image ON true
+    CROSS JOIN LATERAL (
+        SELECT coalesce(image.before - ARRAY[
+            'error', 'failure_reason', 'processed_at', 'claimed_at', 'instance_id', 'lease_expiry', 'scheduled_for',
+            'coalesce_group'
+        ], '{}') - CASE WHEN image.before ->> 'envelope_type' = 'recovered' THEN 'envelope_type' ELSE '' END AS columns
+    ) AS known
+    LEFT JOIN LATERAL (
+        SELECT jsonb_build_object('is_event', true, 'flags', coalesce(stored.flags, 0))
+               || CASE WHEN stored.scope IS NULL THEN '{}' ELSE jsonb_build_object('scope', stored.scope) END AS columns
+        FROM (SELECT NULL::int AS flags) AS absent
+        CROSS JOIN LATERAL (SELECT e.scope, flags FROM wh_event_store AS e WHERE e.event_id = d.source_id) AS stored
+        OFFSET 0
+    ) AS event ON true
+)

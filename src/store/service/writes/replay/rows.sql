@@ -1,0 +1,21 @@
+-- with: service/writes/replay/replayed.sql
+-- then: service/writes/rows/put_in.sql on wh_outbox, service/writes/rows/put_in.sql on wh_inbox, service/writes/rows/put_in.sql on wh_perspective_events, service/writes/rows/put_in_inbox.sql
+-- The waiting rows that dead letters become, in the order of their streams; each table takes the columns that it has. The place of a
+-- projection's item is that of its event, not its time.
+, given AS MATERIALIZED (
+    SELECT r.source_id AS id,
+        jsonb_build_object('partition_number', r.partition_number)
+        || r.known
+        || jsonb_build_object(
+            'message_id', r.source_id, 'destination', r.destination, 'message_type', r.message_type,
+            'event_data', coalesce(r.envelope -> 'event_data', (SELECT b.event_data FROM {bodies} AS b WHERE b.event_id = r.source_id)),
+            'metadata', coalesce(r.envelope -> 'metadata', '{}'),
+            'event_work_id', r.source_id, 'event_id', r.envelope -> 'event_id',
+            'perspective_name', coalesce(r.perspective_name, r.envelope ->> 'perspective_name'),
+            'stream_id', r.stream_id, 'created_at', r.placed_at, 'received_at', r.placed_at, 'status', r.status,
+            'attempts', 0, 'failures', 0, 'priority', r.priority,
+            'failure_reason', CASE WHEN r.source_table <> 'wh_perspective_events' THEN 99 END
+        ) AS image
+    FROM replayed AS r
+    ORDER BY r.stream_id, r.perspective_name, r.envelope ->> 'event_id', r.placed_at, r.source_id
+)

@@ -1,0 +1,15 @@
+-- needs: wh_dead_letters
+-- then: service/writes/rows/give.sql on wh_dead_letters
+-- Dead letters as the service's own recovery leaves them (facts §3.1).
+-- $1 dead letters whose messages went in
+WITH given AS MATERIALIZED (
+    SELECT d.dead_letter_id AS id, jsonb_build_object(
+        'recovery_status', 3,
+        'recovered_at', now(),
+        'recovery_attempts', d.recovery_attempts + 1,
+        'last_recovery_at', now(),
+        'retried_on_generations', d.retried_on_generations || d.generation
+    ) AS image
+    FROM wh_dead_letters AS d
+    WHERE d.dead_letter_id = ANY ($1) AND d.recovered_at IS NULL
+)

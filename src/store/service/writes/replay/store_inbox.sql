@@ -1,0 +1,21 @@
+-- needs: wh_inbox_state.recovered_from_dead_letter_id, function store_inbox_messages
+-- with: service/writes/replay/replayed.sql
+-- Puts dead letters back into the inbox as the service does it (facts §3.4, §3.5), where none of its instances is alive to do so.
+-- $7 number of partitions
+, stored AS MATERIALIZED (
+    SELECT s.message_id
+    FROM store_inbox_messages((
+        SELECT jsonb_agg(jsonb_build_object(
+            'MessageId', r.source_id, 'HandlerName', r.known -> 'handler_name', 'MessageType', r.message_type,
+            'EnvelopeType', r.known -> 'envelope_type', 'Envelope', r.envelope -> 'event_data',
+            'Metadata', coalesce(r.envelope -> 'metadata', '{}'), 'Scope', r.known -> 'scope', 'StreamId', r.stream_id,
+            'IsEvent', r.known -> 'is_event', 'Priority', r.priority, 'Flags', r.known -> 'flags',
+            'SourceServiceId', r.known -> 'source_service_id', 'SourceCommitSequence', r.known -> 'source_commit_sequence',
+            'RecoveredFromDeadLetterId', r.dead_letter_id
+        ) ORDER BY r.stream_id, r.placed_at, r.source_id)
+        FROM replayed AS r
+    ), NULL, NULL, now(), $7) AS s
+)
+SELECT r.dead_letter_id AS id, stored.message_id IS NOT NULL AS recovered
+FROM replayed AS r
+LEFT JOIN stored ON stored.message_id = r.source_id

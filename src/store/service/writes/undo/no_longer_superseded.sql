@@ -1,0 +1,18 @@
+-- needs: wh_dead_letters, whizbang_operator
+-- then: service/writes/rows/give.sql on wh_dead_letters
+-- Dead letters as they were before a replay gave them up in favour of another, where nobody decided or noted anything since.
+-- $1 operation  $2 ordinals of its items
+WITH given AS MATERIALIZED (
+    SELECT d.dead_letter_id AS id, image.was AS image
+    FROM unnest($2::int[]) AS item (ordinal)
+    CROSS JOIN LATERAL (
+        SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
+    ) AS i
+    CROSS JOIN LATERAL jsonb_array_elements(i.after -> 'superseded') AS image (was)
+    CROSS JOIN LATERAL (SELECT length(coalesce(image.was ->> 'operator_notes' || E'\n', '')) AS length) AS notes
+    JOIN wh_dead_letters AS d ON d.dead_letter_id = (image.was ->> 'dead_letter_id')::uuid
+    WHERE d.recovery_status = 4 AND d.operator_disposition = 3 AND d.recovered_at IS NULL
+      AND left(d.operator_notes, notes.length) = coalesce(image.was ->> 'operator_notes' || E'\n', '')
+      AND substr(d.operator_notes, notes.length + 1) LIKE '% give-up: superseded by the replay of ' || i.dead_letter_id || ': %'
+      AND substr(d.operator_notes, notes.length + 1) NOT LIKE E'%\n%'
+)

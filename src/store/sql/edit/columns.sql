@@ -1,4 +1,0 @@
--- needs: wh_dead_letters
--- with: replay/replayed.sql
--- What a replay of a dead letter would make its row of.
-SELECT r.known AS columns FROM replayed AS r

@@ -1,6 +1,0 @@
--- then: rows/give.sql, rows/put_in.sql
--- Rows by their keys, each with the values that it gets.
--- $1 keys  $2 values by column
-WITH given AS (
-    SELECT * FROM unnest($1::uuid[], $2::jsonb[]) AS given (id, image)
-)
