@@ -31,8 +31,7 @@ pub struct Cli {
 }
 
 impl Cli {
-    /// The command line with the flags of every command. `Cli::command()` lacks them, for clap makes those of the command
-    /// that is called when it is called.
+    /// Builds the full command tree. `Cli::command()` lacks the subcommands' flags, because clap builds them lazily.
     pub fn whole() -> clap::Command {
         let mut program = Self::command();
         program.build();
@@ -40,7 +39,6 @@ impl Cli {
     }
 }
 
-// Every command.
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 #[allow(clippy::large_enum_variant, reason = "there is one, and it lives for the whole run")]
@@ -127,10 +125,7 @@ pub enum Command {
 }
 
 impl Command {
-    /// Runs a command that needs no database; `None` when this one does.
-    ///
-    /// # Errors
-    /// Whatever the command runs into.
+    /// Runs a command that needs no database. Returns `None` for all others.
     pub fn run_alone(
         &self,
         console: &mut Console,
@@ -149,9 +144,6 @@ impl Command {
     }
 
     /// Runs a command on the database.
-    ///
-    /// # Errors
-    /// Whatever the command runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::Overview(command) => command.run(context).await,

@@ -1,4 +1,4 @@
-//! What a command has at hand: the console, the settings, the store, the clock, the actor.
+//! The context of a database command: console, settings, store, clock and actor.
 
 use uuid::Uuid;
 
@@ -7,44 +7,27 @@ use crate::domain::printed::{Command, command};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::globals::Globals;
-use crate::settings::{Env, PARENT_OPERATION, SchemaChoice, Settings};
-use crate::store::{Scope, Store};
+use crate::settings::{Env, PARENT_OPERATION, Settings};
+use crate::store::Store;
 use crate::ui::Console;
-use crate::view::{Cell, Kind, Summary};
+use crate::view::{Kind, Summary};
 
-/// What a command that works on a database has at hand.
 pub struct Context<'a> {
-    /// Prints.
     pub console: &'a mut Console,
-    /// Every setting with its origin.
     pub settings: Settings,
-    /// The database.
     pub store: Store,
-    /// The flags that every command takes.
     pub globals: Globals,
-    /// The surroundings of the process.
     pub env: Env,
     /// The command line after redaction, for the record.
     pub argv: Vec<String>,
     /// Whether the clock is given (WHIZBANG_NOW) rather than taken from the server.
     pub clock_is_given: bool,
-    /// The operation of the change that was made last, where it changed anything.
+    /// The operation id of the latest change, if it changed anything.
     pub made: Option<Uuid>,
 }
 
-/// Which services a command reads by these settings.
-pub fn scope(settings: &Settings) -> Scope {
-    match &settings.schemas.value {
-        SchemaChoice::Detect => Scope::Only,
-        SchemaChoice::One(schema) => Scope::Named(vec![schema.clone()]),
-        SchemaChoice::Many(schemas) => Scope::Named(schemas.clone()),
-        SchemaChoice::All => Scope::All,
-    }
-}
-
 impl Context<'_> {
-    /// Takes the time of the server, which the times in the rows come from, for what reports say relative to the
-    /// present.
+    /// Makes relative times use the server's clock, which also produced the timestamps in the rows.
     pub fn adopt_server_clock(&mut self) {
         if let (false, Some(now)) = (self.clock_is_given, self.store.server_now()) {
             self.console.layout_mut().now = now;
@@ -57,22 +40,14 @@ impl Context<'_> {
     }
 
     /// Prints a report whose rows are all in memory, and gives the exit code of a command that only reads.
-    ///
-    /// # Errors
-    /// Usage when `--columns` names an unknown one; output (74).
-    pub fn emit(
-        &mut self,
-        kind: &'static Kind,
-        rows: Vec<Vec<Cell>>,
-        summary: &Summary,
-    ) -> Result<ExitStatus> {
+    pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: &Summary) -> Result<ExitStatus> {
         self.adopt_server_clock();
         let count = rows.len() as u64;
         self.console.emit(kind, rows, None, summary)?;
         Ok(self.status_of_list(count))
     }
 
-    /// Tells a person, but not a script, what to do next, as a command to paste.
+    /// Suggests a command to run next. Machine formats omit this.
     pub fn next_step(&mut self, what: &str, command: &Command) {
         if self.console.layout().is_for_people() {
             self.console.note(&format!("{what}: {}", command.line()));
@@ -84,10 +59,7 @@ impl Context<'_> {
         if count == 0 && self.globals.output.fail_if_empty { ExitStatus::Empty } else { ExitStatus::Ok }
     }
 
-    /// Who acts.
-    ///
-    /// # Errors
-    /// Configuration when the OS user has no name and no actor is given.
+    /// Identifies the operator for the audit record.
     pub fn actor(&self) -> Result<Actor> {
         let os_user = self.env.os_user().unwrap_or("unknown").to_owned();
         let host =

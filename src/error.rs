@@ -1,8 +1,7 @@
-//! The one error type that reaches the user: what failed, of which kind, why, and what to do.
+//! The one error type that reaches the user: message, exit code ([`ExitStatus`]), causes and hints.
 //!
-//! Every module may use it, and it knows none of them. Each error has the exit code that it ends the program with
-//! ([`ExitStatus`]). Messages are fragments in lower case, and hints are sentences that start with an imperative.
-//! Where nothing but a message is to be added to the failure of a library, `anyhow`'s `context` does it: the exit code is then 1.
+//! It depends on no other module. Messages are lower-case fragments, and hints are sentences that start with an
+//! imperative. To add only a message to a library's error, use `anyhow`'s `context`, which gives exit code 1.
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -48,11 +47,11 @@ pub enum ExitStatus {
 }
 
 impl ExitStatus {
-    /// WARNING of `check`, which answers with the codes of monitoring plugins and no others.
+    /// WARNING of `check`, which uses only the exit codes of monitoring plugins.
     pub const CHECK_WARNING: Self = Self::Failed;
     /// CRITICAL of `check`.
     pub const CHECK_CRITICAL: Self = Self::Usage;
-    /// UNKNOWN of `check`: whatever keeps it from knowing, a mistyped command line included.
+    /// UNKNOWN of `check`: any failure to get a result, including a usage error.
     pub const CHECK_UNKNOWN: Self = Self::Partial;
 
     /// Every exit code with its meaning, for the manual: a fragment without a full stop.
@@ -80,7 +79,6 @@ impl ExitStatus {
     ];
 }
 
-/// Result with the error that is shown to the user.
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
 /// An error to show: `error: ` message, the chain of causes, then hints.
@@ -93,7 +91,6 @@ pub struct Error {
 }
 
 impl Error {
-    /// An error that ends the program with `status`.
     pub fn new(status: ExitStatus, message: impl Into<String>) -> Self {
         Self { status, message: message.into(), hints: Vec::new(), source: None }
     }
@@ -130,13 +127,13 @@ impl Error {
         self
     }
 
-    /// The same error in other words: its kind, cause and hints stay.
+    /// Replaces the message, keeping the exit code, cause and hints.
     #[must_use]
-    pub fn told_as(self, message: impl Into<String>) -> Self {
+    pub fn with_message(self, message: impl Into<String>) -> Self {
         Self { message: message.into(), ..self }
     }
 
-    /// Adds the cause. One that is only text is `anyhow::Error::msg(text)`.
+    /// Adds the cause. For plain text, pass `anyhow::Error::msg(text)`.
     #[must_use]
     pub fn because(mut self, cause: impl Into<anyhow::Error>) -> Self {
         self.source = Some(cause.into());
@@ -159,12 +156,10 @@ impl Error {
         text
     }
 
-    /// The exit code that this error ends the program with.
     pub fn status(&self) -> ExitStatus {
         self.status
     }
 
-    /// The hints, in the order in which they were added.
     pub fn hints(&self) -> &[String] {
         &self.hints
     }
@@ -182,7 +177,7 @@ impl StdError for Error {
     }
 }
 
-/// The exit code and the hints are those of the [`Error`] that the chain of causes holds; without one the exit code is 1.
+/// Takes the exit code and hints from an [`Error`] in the chain of causes. Without one, the exit code is 1.
 impl From<anyhow::Error> for Error {
     fn from(error: anyhow::Error) -> Self {
         let (status, hints) = match error.downcast_ref::<Self>() {

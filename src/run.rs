@@ -16,7 +16,7 @@ use uuid::Uuid;
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
 use crate::commands::{check, completions, runbook};
-use crate::context::{Context, scope};
+use crate::context::Context;
 use crate::domain::check::State;
 use crate::domain::printed::{command, is_change, named_page, program, started_as};
 use crate::domain::tools::instant::Instant;
@@ -31,21 +31,22 @@ use crate::store::{Limits, Phase, Progress, Store, Unfinished};
 use crate::ui::{Console, Streams, is_closed_pipe};
 use crate::view::{Format, Layout};
 
-/// How long a COMMIT that is on its way may still take after Ctrl-C or `--timeout`.
+/// How long to wait for an in-flight COMMIT after Ctrl-C or `--timeout`.
 const COMMIT_GRACE: Duration = Duration::from_secs(10);
 
-/// Runs one command line. All that it touches is given, but for what printed commands mean (`domain/printed.rs`).
+/// Runs one command line. All state is passed in, except the connection flags of suggested commands
+/// (`domain/printed.rs`).
 ///
-/// `check` answers with the codes of monitoring plugins alone: whatever goes wrong is UNKNOWN there, a bug included.
+/// `check` uses only monitoring plugin exit codes, so any failure, even a panic, becomes UNKNOWN.
 pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
     started_as(argv.first());
     if let Some(shell) = env.var(ASKS_FOR_COMPLETIONS).map(str::to_owned) {
         let answer = completions::answer(&shell, Cli::whole(), &argv, env);
-        // A shell that has gone away needs none.
+        // Ignore errors, because the shell may have gone away.
         let _ = streams.stdout.write_all(answer.as_bytes()).and_then(|()| streams.stdout.flush());
         return ExitStatus::Ok;
     }
-    // A bug has an exit code of its own; the panic has printed what it is by then.
+    // A panic has its own exit code. The hook has already printed the message.
     let run = AssertUnwindSafe(|| run_command(&argv, env, streams));
     catch_unwind(run).unwrap_or_else(|_| match names_check(&argv) {
         true => ExitStatus::CHECK_UNKNOWN,
@@ -71,7 +72,7 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     let result = clock.and_then(|clock| execute(cli, env, &mut console, argv, &clock));
     result.unwrap_or_else(|error| match unreachable {
         Some(unreachable) => check::unknown(&mut console, &error, unreachable),
-        // A reader that has seen enough, as `head` does, is no failure of a command that only shows something.
+        // A closed pipe, as with `head`, is not a failure for a command that only displays data.
         None if is_closed_pipe(&error) && only_shows(argv) => ExitStatus::Ok,
         None => {
             if !is_closed_pipe(&error) {
@@ -82,7 +83,7 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     })
 }
 
-/// Commands that answer by their exit code as well, which nobody knows before their end.
+/// Commands whose exit code is a result, which is unknown if they are cut short.
 const ANSWERS: [&str; 5] = ["audit verify", "config check", "invariant check", "runbook", "saga probe"];
 
 /// Whether a command neither changes anything nor answers by its exit code.
@@ -91,12 +92,12 @@ fn only_shows(argv: &[OsString]) -> bool {
     !is_change(&path) && !ANSWERS.contains(&path.as_str())
 }
 
-/// Whether a command line, right or wrong, is one of `check`.
+/// Whether the command is `check`, even if its arguments are invalid.
 fn names_check(argv: &[OsString]) -> bool {
     named(argv) == "check"
 }
 
-/// The command of a command line, right or wrong: `dlq list`.
+/// The command's name, such as `dlq list`, even if its arguments are invalid.
 fn named(argv: &[OsString]) -> String {
     let matches = Cli::command().ignore_errors(true).try_get_matches_from(argv).unwrap_or_default();
     let mut words = Vec::new();
@@ -121,8 +122,8 @@ fn execute(
         return Ok(status);
     }
     runbook::end_with_it(&env);
-    tell(globals.output.verbose);
-    let settings = resolve(&globals.connection.settings(), &env)?;
+    init_logging(globals.output.verbose);
+    let settings = resolve(&globals.connection, &env)?;
     console.warn_of_configuration(settings.left_out.as_deref());
     tracing::debug!("connect to {}", settings.target);
     settings.target.notes.iter().for_each(|note| tracing::debug!("{note}"));
@@ -130,9 +131,9 @@ fn execute(
         .enable_all()
         .build()
         .map_err(|error| Error::new(ExitStatus::Failed, "could not start the runtime").because(error))?;
-    let store = Store::new(settings.target.clone(), limits(&settings), scope(&settings));
+    let store = Store::new(settings.target.clone(), limits(&settings), settings.schemas.value.clone());
     let (target, limits, progress) = (settings.target.clone(), store.limits(), store.progress());
-    let patience = Patience::of(&command, &settings, clock);
+    let time_limits = TimeLimits::of(&command, &settings, clock);
     let argv: Vec<String> = argv.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let mut context = Context {
         console,
@@ -144,41 +145,40 @@ fn execute(
         clock_is_given: clock.given,
         made: None,
     };
-    // Its report says the same, and more.
+    // `doctor` includes these warnings in its report.
     let is_doctor = matches!(command, Command::Doctor(_));
     let is_overview = matches!(command, Command::Overview(_));
     let result = runtime.block_on(async {
-        let result = interruptible(command.run(&mut context), patience.work, &progress).await;
+        let result = interruptible(command.run(&mut context), time_limits.work, &progress).await;
         if let (Ok(Ok(_)), false) = (&result, is_doctor) {
             context.warn_of_unknown_schema();
         }
-        let goodbye = async {
+        let disconnect = async {
             match &result {
-                Err(Stopped { backends, .. }) if !backends.is_empty() => {
+                Err(Interruption { backends, .. }) if !backends.is_empty() => {
                     cancel(&progress, limits.connect, backends).await
                 }
                 _ => context.store.close().await,
             }
         };
-        // The outcome is known. A server that does not answer any more notices by itself that nobody is there.
-        let _ = tokio::time::timeout(patience.goodbye, goodbye).await;
+        // The outcome is known, so do not wait long. An unresponsive server will notice the disconnect itself.
+        let _ = tokio::time::timeout(time_limits.disconnect, disconnect).await;
         result.unwrap_or_else(|stopped| Err(stopped.error))
     });
-    // A name that is still being looked up must not hold up the end.
+    // A pending DNS lookup must not delay the exit.
     runtime.shutdown_background();
     result.map_err(|error| if is_overview { welcome(error, &target) } else { error })
 }
 
-/// How long a command may take.
-struct Patience {
-    /// For its work; `None`: as long as it needs.
+struct TimeLimits {
+    /// The limit for the command itself, if any.
     work: Option<Duration>,
-    /// For taking leave of the server.
-    goodbye: Duration,
+    /// The limit for disconnecting.
+    disconnect: Duration,
 }
 
-impl Patience {
-    /// `check -t` counts from the beginning, and keeps a tenth of its time for the end.
+impl TimeLimits {
+    /// `check -t` counts from startup, and reserves a tenth of its time for shutting down.
     fn of(command: &Command, settings: &Settings, clock: &Clock) -> Self {
         let timeout = settings.timeout.as_ref().map(|timeout| timeout.value);
         let limit = match command {
@@ -186,17 +186,17 @@ impl Patience {
             _ => None,
         };
         match limit {
-            None => Self { work: timeout, goodbye: settings.connect_timeout.value },
+            None => Self { work: timeout, disconnect: settings.connect_timeout.value },
             Some(limit) => {
-                let goodbye = limit / 10;
-                let work = (limit - goodbye).saturating_sub(clock.began.elapsed());
-                Self { work: Some(timeout.map_or(work, |timeout| timeout.min(work))), goodbye }
+                let disconnect = limit / 10;
+                let work = (limit - disconnect).saturating_sub(clock.began.elapsed());
+                Self { work: Some(timeout.map_or(work, |timeout| timeout.min(work))), disconnect }
             }
         }
     }
 }
 
-/// Who named no database, and has none here, may be here for the first time.
+/// Adds first-run hints if no database was specified and the default one is unavailable.
 fn welcome(error: Error, target: &ConnectTarget) -> Error {
     let named = |origin: &Origin| !matches!(origin, Origin::Default | Origin::Derived(_));
     if error.status() != ExitStatus::Unavailable
@@ -214,14 +214,14 @@ fn welcome(error: Error, target: &ConnectTarget) -> Error {
         .hint(format!("or try it out with {}, which needs no database of yours", command!("demo")))
 }
 
-/// `-v`: each statement with its rows and its time, on standard error; `-vv`: what the driver says as well.
-fn tell(verbose: u8) {
+/// Logs each statement with its row count and duration for `-v`, and the driver's messages too for `-vv`.
+fn init_logging(verbose: u8) {
     let level = match verbose {
         0 => return,
         1 => tracing::Level::DEBUG,
         _ => tracing::Level::TRACE,
     };
-    // In a process that runs several commands (a test) the first one decides.
+    // If a test runs several commands in one process, the first one sets the level.
     let _ = tracing_subscriber::fmt()
         .with_writer(std::io::stderr)
         .with_max_level(level)
@@ -231,20 +231,21 @@ fn tell(verbose: u8) {
         .try_init();
 }
 
-/// A command that was given up, with the transactions that were open then.
-struct Stopped {
+/// An interrupted command, and the backends that had open transactions.
+struct Interruption {
     error: Error,
     backends: Vec<crate::store::Backend>,
 }
 
-/// Runs the command until it is done, Ctrl-C is pressed, or the time is up. A COMMIT that is on its way
-/// is waited for, because giving it up would leave its outcome unknown, and then the report of the change; but not what else
-/// an operation of many items has left to do.
+/// Runs the command until it finishes, is interrupted or times out.
+///
+/// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown. The remaining chunks
+/// of a bulk operation are not.
 async fn interruptible(
     command: impl Future<Output = Result<ExitStatus>>,
     timeout: Option<Duration>,
     progress: &Progress,
-) -> Result<Result<ExitStatus>, Stopped> {
+) -> Result<Result<ExitStatus>, Interruption> {
     tokio::pin!(command);
     let limit = async {
         match timeout {
@@ -253,7 +254,7 @@ async fn interruptible(
         }
     };
     let error = tokio::select! {
-        // Ids are read first of all. While a command waits for those that somebody types, Ctrl-C ends it as the system does.
+        // Poll the command first, so that Ctrl-C keeps its default action while ids are being typed on standard input.
         biased;
         done = &mut command => return Ok(done),
         () = signals::asked_to_stop() => Error::new(ExitStatus::Interrupted, "interrupted"),
@@ -262,7 +263,7 @@ async fn interruptible(
     };
     let operation = progress.operation();
     if progress.phase() == Phase::Committing {
-        // Asked whenever the command has gone on.
+        // This is polled each time the command makes progress.
         let between_chunks = std::future::poll_fn(|_| match (progress.unfinished(), progress.phase()) {
             (Some(_), Phase::Idle | Phase::Open) => Poll::Ready(()),
             _ => Poll::Pending,
@@ -286,10 +287,10 @@ async fn interruptible(
         (.., Some(_)) => error.hint("note that nothing was changed: the transaction was rolled back"),
         _ => error,
     };
-    Err(Stopped { error, backends: progress.backends() })
+    Err(Interruption { error, backends: progress.backends() })
 }
 
-/// What is committed of an operation of many items stays; a chunk is done or not done, and the next one begins there.
+/// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last committed one.
 fn resumable(error: Error, operation: Uuid) -> Error {
     error
         .hint(format!(
@@ -299,14 +300,14 @@ fn resumable(error: Error, operation: Uuid) -> Error {
         .hint(format!("or leave the rest undone with {}", command!("operation cancel {operation}")))
 }
 
-/// Answers a command line that is none to be run. What is wrong with a `check` is its answer.
+/// Handles help, version and usage errors. For `check`, a usage error becomes the plugin's result.
 fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) -> ExitStatus {
     let is_help = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
     if error.kind() == ErrorKind::DisplayVersion {
         return show(&error, is_help, streams);
     }
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
-        // Pages take some milliseconds to make, so clap gets them only when it has to show one.
+        // Rendering the pages takes a few milliseconds, so do it only when one is shown.
         let program = help::with_pages(Cli::whole(), |name| argv.iter().any(|word| word == name));
         let shown = program.try_get_matches_from(argv).err().unwrap_or(error);
         return show(&shown, is_help, streams);
@@ -333,7 +334,7 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
     error.status()
 }
 
-/// Whether what is wrong with a command line are words of its reason, which lost its quotes.
+/// Detects an error caused by a multi-word reason without quotes.
 fn lost_quotes(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
     let argv: Vec<String> = argv.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     unquoted::reason(&argv, |word| {
@@ -342,7 +343,7 @@ fn lost_quotes(error: &clap::Error, argv: &[OsString]) -> Option<Error> {
     })
 }
 
-/// Shows a page: on standard output where it was asked for, else on standard error, as something is missing.
+/// Prints help to standard output if it was requested, and to standard error if arguments were missing.
 fn show(page: &clap::Error, asked: bool, mut streams: Streams) -> ExitStatus {
     let (out, terminal) = match asked {
         true => (&mut streams.stdout, streams.stdout_is_terminal),
@@ -360,9 +361,9 @@ fn show(page: &clap::Error, asked: bool, mut streams: Streams) -> ExitStatus {
 /// The time at which the command began.
 struct Clock {
     now: Instant,
-    /// The same on a clock that nobody sets.
+    /// The start time on the monotonic clock.
     began: std::time::Instant,
-    /// Given in WHIZBANG_NOW, so that output can be compared.
+    /// Whether `WHIZBANG_NOW` fixed the time, for reproducible output.
     given: bool,
 }
 
@@ -388,7 +389,7 @@ fn layout(globals: &Globals, env: &Env, streams: &Streams, now: Instant) -> Layo
         wide: output.wide,
         exact: output.exact,
         width: streams.stdout_columns.filter(|_| !output.wide),
-        // Who says which clock wants to read it.
+        // Choosing a time zone implies absolute times.
         absolute: output.wide || output.utc || output.local,
         colour: colour(output.no_color, env, streams.stdout_is_terminal),
         local: output.local,

@@ -1,4 +1,4 @@
-//! Whether the program and psql answer the same: a ratio of times says nothing where one of them leaves work out.
+//! Checks that the program and psql give the same answer. Comparing times is meaningless if one of them does less work.
 
 use std::io::Write;
 use std::process::{Command, Stdio};
@@ -7,20 +7,17 @@ use serde_json::Value;
 
 /// The part of an answer that both give: ids and counts, in their order.
 pub struct Answer {
-    /// Of the rows of psql, statement after statement.
+    /// Extracts it from psql's rows, across all statements.
     pub psql: fn(&[csv::StringRecord]) -> Vec<String>,
-    /// Of the report.
+    /// Extracts it from the JSON report.
     pub program: fn(&Value) -> Vec<String>,
 }
 
-/// Runs both once more.
-///
-/// # Panics
-/// When the answers differ, or one fails.
+/// Runs both once more, and panics if either fails or the answers differ.
 pub fn compare(name: &str, answer: &Answer, mut program: Command, mut psql: Command, query: &str) {
     let report = output(program.args(["-o", "json"]), "");
     let told = (answer.program)(&serde_json::from_slice(&report).unwrap());
-    // On standard input, for with -c a psql before 15 prints the last result alone.
+    // Use standard input: with -c, psql before version 15 prints only the last result.
     let rows = output(psql.args(["-t", "--csv", "-v", "ON_ERROR_STOP=1"]), query);
     let mut reader = csv::ReaderBuilder::new().has_headers(false).flexible(true).from_reader(&*rows);
     let rows: Vec<_> = reader.records().map(Result::unwrap).collect();
@@ -37,11 +34,9 @@ fn output(command: &mut Command, input: &str) -> Vec<u8> {
     output.stdout
 }
 
-/// The dead letters of a list.
 pub const DEAD_LETTERS: Answer =
     Answer { psql: |rows| column(rows, 0), program: |report| fields(&report["data"], &["dead_letter_id"]) };
 
-/// The work rows of a list.
 pub const MESSAGES: Answer =
     Answer { psql: |rows| column(rows, 0), program: |report| fields(&report["data"], &["message_id"]) };
 

@@ -1,11 +1,13 @@
-//! A replay of many dead letters, against what people write today: the service's function that recovers one, once a
-//! transaction in a loop (of a shell, with one psql a letter, or of statements for one psql), and over all of them in one
-//! bare statement, which keeps no record and restores nothing. Then the undo, against the replay.
+//! Compares a large replay with the manual alternatives, then its undo with the replay.
 //!
-//! On a server that syncs its commits to disk. Each run has a database of its own, a copy of one that is filled once an
-//! era, with one live instance and fresh statistics. `WHIZBANG_BENCH_LETTERS` (100,000) is the number of dead letters; of
-//! the loop, which takes minutes, a part is measured and multiplied. `WHIZBANG_BENCH_ERA` is `e`, which here has positions, or `c`
-//! or `d`. In era E the service puts inbox messages back by itself, so that those are left out.
+//! The alternatives all call the service's recovery function: in a shell loop with one psql per letter, in one psql
+//! with a transaction per letter, and in a single bare statement, which keeps no record and restores nothing.
+//!
+//! The server syncs commits to disk. Each run gets a copy of a database that is filled once per era, with one live
+//! instance and fresh statistics. The loops take minutes, so they are extrapolated from a sample.
+//!
+//! `WHIZBANG_BENCH_LETTERS` (100,000) sets the number of dead letters. `WHIZBANG_BENCH_ERA` is `e` (with positions),
+//! `c` or `d`. Era E leaves out inbox messages, because the service puts those back itself.
 
 use std::path::Path;
 use std::process::Command;
@@ -16,26 +18,26 @@ use super::data::Bench;
 use super::measure::{median, runs, time};
 use super::tables::verdict;
 
-/// Runs of each, but for the loops, which run once; an odd number has a median of its own.
+/// Runs per measurement; the loops run once. Odd, so that the median is a real run.
 const RUNS: usize = 3;
-/// Dead letters of the loop of statements, and of that of a shell.
+/// Sample sizes for the statement loop and the shell loop.
 const LOOP: u32 = 5_000;
 const SHELL_LOOP: u32 = 300;
-/// A loop takes at least so many times as long as the program, which takes at most so many times as long as one statement.
+/// Targets: the minimum time ratio of loop to program, and the maximum of program to single statement.
 const LOOP_TARGET: f64 = 8.0;
 const STATEMENT_TARGET: f64 = 1.5;
-/// Taking it back does at least this share of the items a second that doing it does.
+/// Minimum throughput of the undo, relative to the replay.
 const UNDO_TARGET: f64 = 0.5;
-/// A plan takes at most so many times as long as a bare INSERT .. SELECT of its keys, without the time that it judges single
-/// members for, which is a limit of its own and reached by many.
+/// Maximum time ratio of a plan to a bare INSERT .. SELECT of its keys. This excludes judging individual members, which
+/// has its own time limit that large plans reach.
 const PLAN_TARGET: f64 = 4.0;
 const JUDGING: Duration = Duration::from_secs(3);
 const PEAK_MIB: f64 = 64.0;
-/// What a worker does in a second while messages are replayed, of what it does in one without.
+/// Minimum throughput of a worker during a replay, relative to its usual throughput.
 const WORKER_TARGET: f64 = 0.8;
-/// How long it works alone, before and after.
+/// How long the worker runs alone, before and after the replay.
 const ALONE: Duration = Duration::from_secs(8);
-/// What psql may not have written yet when it is ended.
+/// How much of psql's latest output may be lost when it is stopped.
 const UNWRITTEN: Duration = Duration::from_secs(3);
 
 const STATEMENT: &str = "SELECT count(recover_dead_letter(dead_letter_id)) FROM wh_dead_letters";
@@ -45,8 +47,8 @@ const KEYS: &str = "CREATE TABLE keys (operation_id uuid, ordinal integer, id uu
                     INSERT INTO keys SELECT '00000000-0000-4000-8000-000000000000', row_number() OVER (ORDER BY stream_id, source_id),
                         dead_letter_id, source_table, source_id, stream_id
                     FROM wh_dead_letters";
-/// One round of a worker: it claims the next rows, commits, says when and how many, and looks again a little later. Which
-/// comes next it keeps, so that a round costs the same however many are claimed.
+/// One worker round: claim the next rows, commit, print the time and count, and pause. The worker remembers its
+/// position, so every round costs the same.
 const ROUND: &str = "WITH next AS (
         SELECT w.message_id FROM wh_outbox AS w
         WHERE w.message_id > :'last' AND w.processed_at IS NULL AND w.instance_id IS NULL
@@ -59,33 +61,30 @@ const ROUND: &str = "WITH next AS (
     \\echo :at :rows
     DO 'BEGIN PERFORM pg_sleep(0.005); END';
 ";
-/// What a worker claims in a second at the most, the seconds that it works besides those of the replay, and how many letters a
-/// replay does in a second at least.
+/// The worker's maximum claims per second, the seconds it runs outside the replay, and the replay's minimum letters per
+/// second.
 const CLAIMED: u32 = 2_000;
 const FOR_WORKER: u32 = 30;
 const SLOWEST: u32 = 1_000;
-/// More rows in the same streams, so that the worker does not run out of them before the end. Each is beside the one that it is
-/// a copy of.
+/// Adds rows to the same streams so that the worker does not run out. Each copy sits next to its original.
 const MORE_ROWS: &str = "INSERT INTO wh_outbox (message_id, destination, message_type, envelope_type, event_data, metadata, scope,
         stream_id, partition_number, created_at)
     SELECT (left(w.message_id::text, 24) || left(md5(w.message_id::text || n), 12))::uuid, w.destination, w.message_type,
         w.envelope_type, w.event_data, w.metadata, w.scope, w.stream_id, w.partition_number, w.created_at
     FROM wh_outbox AS w, generate_series(1, :copies) AS n;
     ANALYZE wh_outbox; CHECKPOINT";
-/// Where its first round begins.
+/// The worker's starting position.
 const FIRST: &str = "\\set last 00000000-0000-0000-0000-000000000000\n";
 
-/// Whether the words of the command line ask for it.
 pub fn is_wanted(words: &[String]) -> bool {
     words.is_empty() || words.iter().any(|word| "bulk replay".contains(word.as_str()))
 }
 
-/// How many dead letters there are to be, where nothing else is said.
+/// The configured number of dead letters, or `default`.
 pub fn letters(default: u32) -> u32 {
     std::env::var("WHIZBANG_BENCH_LETTERS").map_or(default, |count| count.parse().unwrap())
 }
 
-/// Measures and prints.
 pub fn run() {
     let letters = letters(100_000);
     let begun = Instant::now();
@@ -225,7 +224,7 @@ impl Era<'_> {
         );
     }
 
-    /// How long all letters would take one by one, from a part of them: `command` gets a file with their statements.
+    /// Extrapolates the time to recover all letters one by one from a sample. `command` gets a file of statements.
     fn looped(&self, database: &str, part: u32, command: impl FnOnce(&Path) -> Command) -> Duration {
         let part = part.min(self.letters);
         let sql = format!(
@@ -289,7 +288,7 @@ impl Era<'_> {
         let rounds: Vec<(f64, f64)> =
             lines.filter_map(|(at, rows)| at.parse().ok().zip(rows.parse().ok())).collect();
         let [before, during, after] = [(begun, replay), (replay, replayed), (replayed, end)]
-            .map(|(from, to)| Worked::between(&rounds, from, to));
+            .map(|(from, to)| WorkerStats::between(&rounds, from, to));
         let share = during.rate / f64::midpoint(before.rate, after.rate);
         println!(
             "{:<4} a worker claims {:.0} rows/s before, {:.0} in the {:.0} s while messages are replayed, {:.0} after: {share:.2}, target {WORKER_TARGET} {}; longest round {:.0}, {:.0}, {:.0} ms",
@@ -306,15 +305,15 @@ impl Era<'_> {
     }
 }
 
-/// What a worker did in some time.
-struct Worked {
-    /// Rows a second.
+/// A worker's performance over an interval.
+struct WorkerStats {
+    /// Rows per second.
     rate: f64,
     /// The longest time between two rounds.
     longest_ms: f64,
 }
 
-impl Worked {
+impl WorkerStats {
     fn between(rounds: &[(f64, f64)], from: f64, to: f64) -> Self {
         let rounds: Vec<(f64, f64)> =
             rounds.iter().copied().filter(|(at, _)| (from..to).contains(at)).collect();

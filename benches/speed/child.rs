@@ -1,18 +1,16 @@
-//! One run of a program in a process of its own, so that its share of CPU time and memory can be told.
+//! Runs a program under a separate process to measure its CPU time and peak resident memory.
 
 use std::process::{Command, Stdio};
 
 use nix::sys::resource::{UsageWho, getrusage};
 use nix::sys::time::TimeValLike;
 
-/// First argument of the bench when it is to run a program and tell what it used.
+/// As the first argument, makes the bench run a program and print its resource usage.
 pub const FLAG: &str = "--usage-of";
 
-/// What a run used.
 pub struct Usage {
     /// CPU time, user and system, in ms.
     pub cpu_ms: f64,
-    /// Greatest resident memory in MiB.
     pub peak_mib: f64,
 }
 
@@ -25,7 +23,7 @@ pub fn run(mut arguments: impl Iterator<Item = String>) {
     println!("{} {cpu} {}", status.success(), usage.max_rss());
 }
 
-/// What a run of `command` uses; nothing when it fails.
+/// Measures one run of `command`. Returns `None` if it fails.
 pub fn usage_of(command: &Command) -> Option<Usage> {
     let mut child = Command::new(std::env::current_exe().unwrap());
     child.arg(FLAG).arg(command.get_program()).args(command.get_args());

@@ -7,7 +7,6 @@ use tempfile::TempDir;
 use whizbang::testing::server::{Listen, OwnedServer, Server, ServerSpec};
 use whizbang::testing::whizbang_schema::{self, Shape};
 
-/// The schema of the service.
 const SCHEMA: &str = "orders";
 
 /// A running server. Fields are dropped in this order: the server before its folders.
@@ -18,21 +17,19 @@ pub struct Bench {
     _folders: [TempDir; 2],
 }
 
-/// A filled database.
 pub struct Database {
-    /// Its name.
     pub name: String,
     /// `c`, `d` or `e`.
     pub era: &'static str,
     /// A message that blocks its stream.
     pub message: String,
-    /// That stream.
+    /// The stream that `message` blocks.
     pub stream: String,
 }
 
 impl Bench {
-    /// Starts the server, with TLS where a certificate can be made. Its settings are PostgreSQL's own, except that
-    /// no vacuum begins by itself and, unless it is to be `durable`, nothing is synced to disk.
+    /// Starts the server, with TLS if a certificate can be created. It uses default settings, except that autovacuum is
+    /// off and nothing is synced to disk unless `durable` is set.
     pub fn start(durable: bool) -> Self {
         let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
         let mut settings =
@@ -55,12 +52,11 @@ impl Bench {
         Self { server, tls, home: tempfile::tempdir().unwrap(), _folders: folders }
     }
 
-    /// Whether the server speaks TLS.
     pub fn tls(&self) -> bool {
         self.tls
     }
 
-    /// A command in an environment where nothing of this machine shows.
+    /// A command isolated from this machine's environment.
     pub fn command(&self, program: impl AsRef<std::ffi::OsStr>) -> Command {
         let mut command = Command::new(program);
         command.env_clear().env("HOME", self.home.path()).env("PATH", "/usr/bin:/bin").env("LANG", "C.UTF-8");
@@ -79,19 +75,16 @@ impl Bench {
         format!("-c search_path={SCHEMA}")
     }
 
-    /// The program on a database.
     pub fn whizbang(&self, url: &str) -> Command {
         let mut command = self.command(env!("CARGO_BIN_EXE_whizbang"));
         command.env("WHIZBANG_DATABASE_URL", url);
         command
     }
 
-    /// URL over the Unix socket.
     pub fn socket_url(&self, database: &Database) -> String {
         self.url(&database.name)
     }
 
-    /// URL over TCP with TLS.
     pub fn tls_url(&self, database: &Database) -> String {
         self.server.tcp_url(&database.name).unwrap().replace("sslmode=prefer", "sslmode=require")
     }
@@ -105,7 +98,7 @@ impl Bench {
         Database { name, era, message: message.to_owned(), stream: stream.to_owned() }
     }
 
-    /// Makes a database of `era` with the data of a file, which `size` says how much of to make.
+    /// Creates a database of `era` and fills it from the script `data`, scaled by `size`.
     pub fn create(&self, era: &str, name: &str, data: &str, size: &str) {
         self.run("postgres", &[("-c", &format!("CREATE DATABASE {name} TEMPLATE template0"))]);
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
@@ -133,7 +126,7 @@ impl Bench {
         );
     }
 
-    /// Makes a database that is like another one, in place of the one that was there, with nothing left to write.
+    /// Replaces the database `to` with a copy of `from`, and flushes pending writes.
     pub fn copy(&self, from: &str, to: &str) {
         self.remove(to);
         self.run(
@@ -142,7 +135,6 @@ impl Bench {
         );
     }
 
-    /// Removes a database.
     pub fn remove(&self, name: &str) {
         self.run("postgres", &[("-c", &format!("DROP DATABASE IF EXISTS {name}"))]);
     }

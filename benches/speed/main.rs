@@ -1,15 +1,16 @@
-//! How fast whole runs of the program are, against `psql -c` with the best query for the same answer.
+//! Times whole runs of the program against `psql -c` with the best query for the same answer.
 //!
-//! `cargo bench` starts a server of its own, fills a database per era (C, D and the newest schema, here called E, with their own
-//! indexes and nothing added, one live instance and fresh statistics), runs both in turn and prints a table of ratios of medians. It says which target is missed and
-//! exits with 0 all the same: how fast a machine is at a moment is not for a test to decide. Before it times anything it
-//! compares what both answer, and fails where they differ.
+//! `cargo bench` starts its own server and fills one database per era: C, D and the newest schema, here called E. Each
+//! has only its era's indexes, one live instance and fresh statistics. The bench first compares the answers and fails
+//! if they differ. It then alternates the two programs and prints ratios of medians. A missed target is reported but
+//! still exits with 0, because a machine's speed varies.
 //!
-//! `cargo bench -- message overview` measures only the commands whose names contain one of the words; `cargo bench --
-//! bulk` a replay of many alone (see [`bulk`]), `cargo bench -- export` and `cargo bench -- groups` these looks at very many
-//! dead letters (see [`many`]).
-//! `cargo bench -- quick` measures all that docs/performance.md tells, from a third of the runs, in about a quarter of an hour.
-//! `WHIZBANG_BENCH_ROWS` (1,000,000) is the number of outbox rows; dead letters and streams are a tenth of it.
+//! `cargo bench -- message overview` measures only commands whose names contain one of the words. `bulk` measures a
+//! large replay (see [`bulk`]); `export` and `groups` read very many dead letters (see [`many`]). `quick` measures
+//! everything in docs/performance.md with a third of the runs, in about 15 minutes.
+//!
+//! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead letters and
+//! streams.
 #![allow(clippy::unwrap_used, clippy::print_stdout, missing_docs)]
 
 mod answers;
@@ -24,7 +25,7 @@ mod tls;
 use std::time::Instant;
 
 use data::{Bench, Database};
-use measure::Way;
+use measure::Transport;
 
 fn main() {
     let mut arguments = std::env::args().skip(1).peekable();
@@ -48,7 +49,7 @@ fn main() {
     }
 }
 
-/// Whole runs of the commands that look.
+/// Times the read-only commands.
 fn reads(words: &[String]) {
     let begun = Instant::now();
     let rows = std::env::var("WHIZBANG_BENCH_ROWS").map_or(1_000_000, |rows| rows.parse().unwrap());
@@ -66,9 +67,9 @@ fn reads(words: &[String]) {
     }
     println!("the program and psql answer the same");
 
-    tables::against_psql(&bench, databases.iter().map(|(_, large)| large), Way::Socket, words);
+    tables::against_psql(&bench, databases.iter().map(|(_, large)| large), Transport::Socket, words);
     match bench.tls() {
-        true => tables::against_psql(&bench, databases.iter().map(|(_, large)| large), Way::Tls, words),
+        true => tables::against_psql(&bench, databases.iter().map(|(_, large)| large), Transport::Tls, words),
         false => println!("\nover TLS: left out, because there is no openssl to make a certificate with"),
     }
     tables::scaling(&bench, &databases, words);

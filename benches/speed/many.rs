@@ -1,8 +1,8 @@
-//! Looks at all dead letters of a service that has very many: `dlq export` against psql's COPY of the same JSON, and
-//! `dlq groups` against a GROUP BY with the rules of the signature as regular expressions.
+//! Times commands that read very many dead letters: `dlq export` against psql's COPY of the same JSON, and `dlq groups`
+//! against a GROUP BY with the signature rules as regular expressions.
 //!
-//! `WHIZBANG_BENCH_LETTERS` is the number of dead letters, otherwise the one that the targets are for: 1,000,000 of an
-//! export, 100,000 of groups.
+//! `WHIZBANG_BENCH_LETTERS` sets the number of dead letters. The targets assume the defaults: 1,000,000 for export and
+//! 100,000 for groups.
 
 use std::process::Command;
 use std::time::Instant;
@@ -13,12 +13,12 @@ use super::data::Bench;
 use super::measure::{median, time};
 use super::tables::verdict;
 
-/// Pairs of runs; an odd number has a median of its own.
+/// Pairs of runs. Odd, so that the median is a real run.
 const RUNS: usize = 5;
 const PEAK_MIB: f64 = 64.0;
 const COPY: &str = "COPY (SELECT row_to_json(d) FROM wh_dead_letters AS d) TO STDOUT";
 
-/// What is compared, a command of `dlq`, over how many dead letters, and how many times as long it may take.
+/// A `dlq` command with its baseline, number of dead letters and maximum time ratio.
 struct Case {
     name: &'static str,
     arguments: &'static [&'static str],
@@ -42,12 +42,10 @@ fn wanted(words: &[String]) -> impl Iterator<Item = &'static Case> {
     CASES.iter().filter(|case| words.is_empty() || words.iter().any(|word| case.name.contains(word.as_str())))
 }
 
-/// Whether the words of the command line ask for one of them.
 pub fn is_wanted(words: &[String]) -> bool {
     wanted(words).next().is_some()
 }
 
-/// Measures and prints.
 pub fn run(words: &[String]) {
     let begun = Instant::now();
     let bench = Bench::start(false);

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, bail};
 use super::answers::{self, Answer};
 use super::data::{Bench, Database};
 
-/// Pairs of runs of a quick command; an odd number has a median of its own.
+/// Pairs of runs for a fast command. Odd, so that the median is a real run.
 const RUNS: usize = 25;
 /// Pairs of runs of a command that takes longer than [`SLOW`].
 const FEW_RUNS: usize = 15;
@@ -22,19 +22,18 @@ pub fn be_quick(quick: bool) {
     QUICK.store(quick, Ordering::Relaxed);
 }
 
-/// How often to run something: so often, or a third of that. Odd numbers stay odd.
+/// Returns `usual`, or a third of it in quick mode. Odd numbers stay odd.
 pub fn runs(usual: usize) -> usize {
     if QUICK.load(Ordering::Relaxed) { (usual / 3) | 1 } else { usual }
 }
 
-/// How the server is reached.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Way {
+pub enum Transport {
     Socket,
     Tls,
 }
 
-/// How much slower than psql a look may be.
+/// How much slower than psql a read may be.
 pub const TARGET: f64 = 1.25;
 
 /// A command, its arguments, and the queries that answer the same.
@@ -53,7 +52,7 @@ enum Subject {
     Stream,
 }
 
-/// One for era C, and one for all later ones, which keep apart how an inbox row stands.
+/// One query for era C, and one for later eras, which keep inbox state in a separate table.
 macro_rules! query {
     ($name:literal) => {
         [include_str!(concat!("../sql/", $name, ".sql")); 2]
@@ -69,7 +68,6 @@ pub fn cases(words: &[String]) -> impl Iterator<Item = &'static Case> {
     CASES.iter().filter(move |case| words.is_empty() || words.iter().any(|word| case.name.contains(word)))
 }
 
-/// Every case.
 const CASES: &[Case] = &[
     case("dlq list", &["dlq", "list"], Subject::None, query!("dlq_list"), answers::DEAD_LETTERS),
     case("poison list", &["poison", "list"], Subject::None, query!("poison_list" by era), answers::MESSAGES),
@@ -103,11 +101,11 @@ const CASES: &[Case] = &[
         answers::HEADS,
     ),
     case("overview", &["overview"], Subject::None, query!("overview" by era), answers::OVERVIEW),
-    // Whatever it finds is good, for what is not OK would be a failed run.
+    // No check may alert, because any state but OK would count as a failed run.
     case("check", EVERY_CHECK, Subject::None, query!("check" by era), answers::CHECK),
 ];
 
-/// Every check, with ranges that alert for nothing.
+/// Every check, with thresholds that never alert.
 const EVERY_CHECK: &[&str] = &[
     "check",
     "-w=dead-letters=~:",
@@ -139,8 +137,7 @@ const fn case(
 }
 
 impl Case {
-    /// The program's run.
-    pub fn program(&self, bench: &Bench, database: &Database, way: Way) -> Command {
+    pub fn program(&self, bench: &Bench, database: &Database, way: Transport) -> Command {
         let mut command = bench.whizbang(&url(bench, database, way));
         command.args(self.arguments);
         match self.subject {
@@ -151,8 +148,7 @@ impl Case {
         command
     }
 
-    /// The run of psql that answers the same.
-    pub fn psql(&self, bench: &Bench, database: &Database, way: Way) -> Command {
+    pub fn psql(&self, bench: &Bench, database: &Database, way: Transport) -> Command {
         let mut command = bench.psql(&url(bench, database, way));
         command.args(["-c", &self.query(database)]);
         command
@@ -160,8 +156,8 @@ impl Case {
 
     /// Fails the whole bench where the program and psql do not answer the same.
     pub fn compare(&self, bench: &Bench, database: &Database) {
-        let psql = bench.psql(&url(bench, database, Way::Socket));
-        let program = self.program(bench, database, Way::Socket);
+        let psql = bench.psql(&url(bench, database, Transport::Socket));
+        let program = self.program(bench, database, Transport::Socket);
         answers::compare(self.name, &self.answer, program, psql, &self.query(database));
     }
 
@@ -175,17 +171,14 @@ impl Case {
     }
 }
 
-fn url(bench: &Bench, database: &Database, way: Way) -> String {
+fn url(bench: &Bench, database: &Database, way: Transport) -> String {
     match way {
-        Way::Socket => bench.socket_url(database),
-        Way::Tls => bench.tls_url(database),
+        Transport::Socket => bench.socket_url(database),
+        Transport::Tls => bench.tls_url(database),
     }
 }
 
-/// Medians of both, run in turn. The first runs, in which caches fill, do not count.
-///
-/// # Errors
-/// What the failing one said.
+/// Alternates the two commands and returns their median times, ignoring warm-up runs.
 pub fn in_turn(mut first: Command, mut second: Command) -> Result<(Duration, Duration)> {
     let mut warm = Duration::ZERO;
     for _ in 0..2 {
@@ -200,10 +193,7 @@ pub fn in_turn(mut first: Command, mut second: Command) -> Result<(Duration, Dur
     Ok((median(firsts), median(seconds)))
 }
 
-/// From the start of the process to its end, output included.
-///
-/// # Errors
-/// What it said when it failed.
+/// Times a process from start to exit, including its output.
 pub fn time(command: &mut Command) -> Result<Duration> {
     command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped());
     let begun = Instant::now();
@@ -216,7 +206,6 @@ pub fn time(command: &mut Command) -> Result<Duration> {
     bail!("{}", text.lines().next().unwrap_or("failed without a word"))
 }
 
-/// The middle one.
 pub fn median(mut times: Vec<Duration>) -> Duration {
     times.sort();
     times[times.len() / 2]

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::child::usage_of;
 use super::data::{Bench, Database};
-use super::measure::{Case, TARGET, Way, cases, in_turn};
+use super::measure::{Case, TARGET, Transport, cases, in_turn};
 
 /// Commands that must not get slower with the number of rows, and whether that holds for era C as well.
 const SCALING: [(&str, bool); 3] =
@@ -13,14 +13,13 @@ const SCALING_TARGET: f64 = 1.3;
 const HELP_CPU_MS: f64 = 10.0;
 const PEAK_MIB: f64 = 40.0;
 
-/// Whole runs against psql.
 pub fn against_psql<'a>(
     bench: &Bench,
     databases: impl Iterator<Item = &'a Database>,
-    way: Way,
+    way: Transport,
     words: &[String],
 ) {
-    let way_name = if way == Way::Socket { "the Unix socket" } else { "TCP with TLS" };
+    let way_name = if way == Transport::Socket { "the Unix socket" } else { "TCP with TLS" };
     println!("\nAgainst psql over {way_name}, medians of whole processes in ms");
     println!("{:<4} {:<18} {:>9} {:>9} {:>7} {:>7}", "era", "command", "whizbang", "psql", "ratio", "target");
     for database in databases {
@@ -34,14 +33,17 @@ pub fn against_psql<'a>(
     }
 }
 
-/// Ten times the rows against the rows.
+/// Shows how run time changes with ten times the rows.
 pub fn scaling(bench: &Bench, databases: &[(Database, Database)], words: &[String]) {
     println!("\nTen times the rows, medians of whole processes in ms");
     println!("{:<4} {:<18} {:>9} {:>9} {:>7} {:>7}", "era", "command", "large", "small", "ratio", "target");
     for (small, large) in databases {
         let wanted = SCALING.iter().filter(|(_, in_c)| *in_c || small.era != "c");
         for case in wanted.filter_map(|(name, _)| cases(words).find(|case| case.name == *name)) {
-            match in_turn(case.program(bench, large, Way::Socket), case.program(bench, small, Way::Socket)) {
+            match in_turn(
+                case.program(bench, large, Transport::Socket),
+                case.program(bench, small, Transport::Socket),
+            ) {
                 Ok(times) => line(small.era, case.name, times, SCALING_TARGET),
                 Err(error) => println!("{:<4} {:<18} {error}", small.era, case.name),
             }
@@ -79,7 +81,7 @@ pub fn usage<'a>(bench: &Bench, databases: impl Iterator<Item = &'a Database>, w
 }
 
 fn peak(bench: &Bench, database: &Database, case: &Case) {
-    match usage_of(&case.program(bench, database, Way::Socket)) {
+    match usage_of(&case.program(bench, database, Transport::Socket)) {
         Some(usage) => {
             let verdict = verdict(usage.peak_mib < PEAK_MIB);
             println!("{:<4} {:<18} {:>9.1} {verdict}", database.era, case.name, usage.peak_mib);
@@ -88,7 +90,6 @@ fn peak(bench: &Bench, database: &Database, case: &Case) {
     }
 }
 
-/// Whether a target is met.
 pub fn verdict(good: bool) -> &'static str {
     if good { "PASS" } else { "over" }
 }

@@ -7,7 +7,7 @@ use std::{fs, io};
 
 use whizbang::testing::server::Account;
 
-/// Certificate and key, which the server's user owns; nothing where there is no `openssl`.
+/// Creates a certificate and key owned by the server's user. Returns `None` without `openssl`.
 pub fn certificate(folder: &Path) -> Option<(PathBuf, PathBuf)> {
     let (certificate, key) = (folder.join("server.crt"), folder.join("server.key"));
     let made = Command::new("openssl")

@@ -2,7 +2,7 @@
 -- streams, and as many waiting outbox rows in those streams. Seven of ten are of the outbox, half of these events; two of
 -- the inbox, seen before; one of a projection, of an event that is stored. The same rows for the same number.
 
--- One person replays as many as there are.
+-- Let one person replay any number without approval.
 DELETE FROM whizbang_operator.policy;
 
 CREATE FUNCTION pg_temp.id_at(at timestamptz, seed text) RETURNS uuid LANGUAGE sql IMMUTABLE AS $$
@@ -10,7 +10,7 @@ CREATE FUNCTION pg_temp.id_at(at timestamptz, seed text) RETURNS uuid LANGUAGE s
             || '8' || substr(md5(seed), 5, 15))::uuid
 $$;
 
--- It is heard of until after the benchmark, so that it is notified.
+-- The heartbeat outlasts the benchmark, so that the instance is notified.
 INSERT INTO wh_service_instances (instance_id, service_name, host_name, process_id, last_heartbeat_at)
 VALUES (pg_temp.id_at('2026-01-01+00', 'instance'), 'orders', 'host', 1, now() + interval '1 day');
 

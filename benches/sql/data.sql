@@ -10,7 +10,7 @@ CREATE FUNCTION pg_temp.pick(number integer, below integer) RETURNS integer LANG
     SELECT (hashint4(number) & 2147483647) % below
 $$;
 
--- One is heard of until after the benchmark, the other has stopped.
+-- One instance stays alive throughout the benchmark; the other has stopped.
 INSERT INTO wh_service_instances (instance_id, service_name, host_name, process_id, last_heartbeat_at)
 SELECT pg_temp.id_at('2026-01-01+00', 'instance ' || i), 'orders', 'host-' || i, i,
        now() + CASE i WHEN 1 THEN interval '1 day' ELSE interval '-1 day' END

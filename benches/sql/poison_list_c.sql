@@ -1,4 +1,4 @@
--- With what the state of a row is told from: who holds it, until when, and what it waits for.
+-- Includes the columns that determine a row's state: who holds it, until when, and what it waits for.
 (SELECT message_id, 'outbox', message_type::text, stream_id, attempts, status, failure_reason, scheduled_for, created_at, left(error, 200),
         instance_id, lease_expiry, coalesce_group
  FROM (SELECT * FROM wh_outbox WHERE processed_at IS NULL AND attempts > 5 AND attempts >= 10

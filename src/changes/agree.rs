@@ -1,4 +1,4 @@
-//! The approval of whoever makes a change.
+//! Gets the operator's own approval of a change.
 
 use crate::context::Context;
 use crate::domain::approval::{self, Approval};
@@ -7,11 +7,9 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::settings::Sourced;
 use crate::ui::{self, Console};
 
-/// Gets the approval of a change that would be made to the first of `(ready, all)` items. `tell` says what
-/// it is about before the question. Gives whether a person was asked.
+/// Gets approval to change `ready` of `all` items, and returns whether there was a prompt.
 ///
-/// # Errors
-/// Declined (5): declined, or nobody is there to ask.
+/// `tell` describes the change before the prompt. Fails (5) if the operator declines or nobody can be asked.
 pub fn agree(
     context: &mut Context<'_>,
     action: Action,
@@ -53,7 +51,7 @@ pub fn agree(
     }
 }
 
-/// That nobody is there to agree.
+/// The error for an unattended run without `--yes`.
 pub(super) fn missing(action: Action) -> Error {
     Error::new(ExitStatus::Declined, format!("{} needs approval", action.name()))
         .hint("look first with `--dry-run`, then approve with `--yes`")

@@ -1,40 +1,39 @@
-//! Operations of more items than one transaction does: planned with frozen members, and done chunk by chunk.
+//! Operations that are too large for one transaction. Their members are frozen in a plan and changed in chunks.
 //!
-//! `operation apply` makes the verb again from its recorded `parameters()` and `given()`, so these hold all that it needs. Every chunk
-//! takes its locks in the same order, so that two people never wait for each other: the operation (shared), its members, the rows of
-//! the service, the row of the operation, the end of the audit chain.
+//! `operation apply` rebuilds the verb from the recorded `parameters()` and `given()`, so these must hold all that it
+//! needs.
+//!
+//! To avoid deadlocks, every chunk locks in the same order: the operation (shared), its members, the rows of the
+//! service, the row of the operation, the end of the audit chain.
 
-mod beside;
 mod chunks;
 pub mod flags;
 pub mod pace;
+mod second_connection;
 
 use serde_json::json;
 
 pub use self::chunks::apply;
-use self::chunks::go_on_with;
+use self::chunks::with_resume_hints;
 pub use self::flags::{BulkFlags, CHUNK};
 use crate::context::Context;
 use crate::error::Result;
 use crate::store::Request;
-use crate::store::record::bulk::By;
+use crate::store::record::bulk::Attribution;
 
-/// Holds the dead letters of a planned operation until it comes to them.
-///
-/// # Errors
-/// What the database runs into.
+/// Holds the dead letters of a planned operation until their turn comes.
 pub async fn reserve(context: &mut Context<'_>, request: &Request) -> Result<()> {
     let operation = request.operation_id;
     let held = context.store.reserve(request, &by(request)).await;
-    let held = held.map_err(|error| go_on_with(error, operation))?;
+    let held = held.map_err(|error| with_resume_hints(error, operation))?;
     context.console.note(&format!("{held} dead letters are held for the operation, over deploys too"));
     Ok(())
 }
 
-/// Who does it now, for the record of each chunk.
-pub fn by(request: &Request) -> By {
+/// The current actor, to be recorded with each chunk.
+pub fn by(request: &Request) -> Attribution {
     let actor = &request.actor;
-    By {
+    Attribution {
         record: json!({
             "actor": actor.name, "os_user": actor.os_user, "host": actor.host,
             "reason": request.reason, "ticket": request.ticket,

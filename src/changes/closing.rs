@@ -1,4 +1,4 @@
-//! The last words of a change: what happened, how to follow it, and how to take it back.
+//! The closing lines of a change: what happened, how to follow it, and how to undo it.
 
 use uuid::Uuid;
 
@@ -8,40 +8,40 @@ use crate::domain::change::{Action, NOT_FOUND, Tally};
 use crate::domain::printed::command;
 use crate::ui::Console;
 
-/// Items that people are told of apart from others that ended alike.
+/// Parts of the totals that are reported separately.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Among {
-    /// Of those that failed: ids that nothing has, which are no matches.
+pub(super) struct Subtotals {
+    /// Failed items whose id names nothing. They do not count as matches.
     pub not_found: u64,
-    /// Of those that are pending: handed to the service, which does the rest.
+    /// Pending items that the service will finish.
     pub handed_over: u64,
 }
 
-impl Among {
-    /// Counts codes of items, each with how many have it.
+impl Subtotals {
+    /// Adds up pairs of item code and count.
     pub fn of<'c>(codes: impl Iterator<Item = (Option<&'c str>, u64)>) -> Self {
-        codes.fold(Self::default(), |mut among, (code, count)| {
+        codes.fold(Self::default(), |mut subtotals, (code, count)| {
             match code {
-                Some(NOT_FOUND) => among.not_found += count,
-                Some(HANDED_OVER) => among.handed_over += count,
+                Some(NOT_FOUND) => subtotals.not_found += count,
+                Some(HANDED_OVER) => subtotals.handed_over += count,
                 _ => {}
             }
-            among
+            subtotals
         })
     }
 }
 
-/// So many messages can be told to their developers one by one.
+/// `message report` is suggested for up to this many messages.
 const FEW: u64 = 10;
 
-/// How many items ended how, as a sentence; of a `preview`, how they would.
-pub(super) fn totals(action: &str, tally: Tally, among: Among, preview: bool) -> String {
+/// The totals as a sentence.
+pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: bool) -> String {
     let known = Action::ALL.iter().find(|known| known.name() == action);
     let past = known.map_or("done", |known| known.past());
     let Tally { done, skipped, failed, pending } = tally;
-    // An operation may go on between two looks at it.
-    let handed_over = if preview { 0 } else { among.handed_over.min(pending) };
-    let not_found = among.not_found.min(failed);
+    // The two sets of counts can disagree, because the operation may advance between the reads.
+    let handed_over = if preview { 0 } else { subtotals.handed_over.min(pending) };
+    let not_found = subtotals.not_found.min(failed);
     let pending_is = if preview { format!("would be {past}") } else { "left to do".to_owned() };
     let counts = [
         (done, past),
@@ -56,7 +56,7 @@ pub(super) fn totals(action: &str, tally: Tally, among: Among, preview: bool) ->
     format!("{action}: {} matched{counts}", tally.matched() - not_found)
 }
 
-/// Says what shows whether a change worked, and what takes it back: while something is left to do, it cannot be.
+/// Suggests commands to check the change and to undo it. An operation with pending items cannot be undone.
 pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: Tally) {
     if tally.done == 0 {
         return;

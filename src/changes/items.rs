@@ -1,56 +1,44 @@
-//! The change of some items under locks: lock, look again, refuse or change.
+//! Changes a batch of items: lock, plan under the locks, then refuse or apply.
 
 use uuid::Uuid;
 
 use super::Verb;
-use super::held::{self, Held};
+use super::any_verb::Terms;
+use super::locked::{self, OnLocked};
 use super::outcome::{refused, refused_by_server};
 use crate::domain::change::{ItemResult, Objection, Outcome, Planned};
 use crate::error::{Error, Result};
 use crate::store::AuditedTx;
 use crate::store::record::bulk::Claim;
 
-/// Changes the items of a claim, each or with a reason not; one outcome an item, in their order. `object` may add to what stands
-/// against them. Of many, rows that others hold are not waited for, and where that allows to lock first, it is planned once.
-///
-/// # Errors
-/// What the database runs into.
+/// Changes or refuses each item of a claim, and returns the outcomes in order.
 pub(super) async fn change<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     claim: &Claim,
-    given: &[&'static str],
-    held: Held,
-    object: impl FnOnce(&mut [Planned<V::Facts>]),
+    Terms { given, expected }: Terms<'_>,
+    on_locked: OnLocked,
 ) -> Result<Vec<Outcome>> {
     let Claim { ordinals, ids, table } = claim;
     verb.begin(*table);
-    let ahead = if held == Held::Waited { None } else { verb.lock_ahead(tx, ids).await? };
-    let (before, locked) = match ahead {
-        Some(locked) => (Vec::new(), locked),
-        None => {
-            let before = verb.plan(tx, ids).await?;
-            let locked = verb.lock(tx, &before).await?;
-            (before, locked)
-        }
-    };
+    let locks = verb.lock(tx, ids, on_locked).await?;
     let mut planned = verb.plan(tx, ids).await?;
     tx.resolve_parameters(verb.parameters());
-    for (item, before) in planned.iter_mut().zip(before) {
-        // It was there before its lock was waited for: someone else finished or moved it first.
-        if item.target.is_none() && before.target.is_some() {
-            item.target = before.target;
+    for (item, before) in planned.iter_mut().zip(locks.targets) {
+        // The row existed before we waited for its lock, so someone else finished or moved it first.
+        if item.target.is_none() && before.is_some() {
+            item.target = before;
             item.objections.insert(0, Objection::new("gone", "another session took the row away meanwhile"));
         }
     }
-    // What is refused anyway needs no lock, and has nothing to wait for.
+    // An item that is refused anyway needs no lock and is not deferred.
     for item in &mut planned {
-        if item.ready(given) && !verb.rows(item).iter().all(|row| locked.contains(row)) {
-            item.objections.push(held::locked("another session holds a lock on the row"));
+        if item.ready(given) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
+            item.objections.push(locked::objection("another session holds a lock on the row"));
         }
     }
-    let mut left = held::leave(&mut planned);
-    if held != Held::Left {
+    let mut left = locked::hold_back_followers(&mut planned);
+    if on_locked != OnLocked::Defer {
         left.clear();
     }
     if let Some((_, &first)) = ordinals.iter().enumerate().find(|(nth, _)| !left.contains(nth))
@@ -58,7 +46,7 @@ pub(super) async fn change<V: Verb>(
     {
         tx.begin_chunk(first);
     }
-    object(&mut planned);
+    object_to_count(&mut planned, expected);
     verb.together(&mut planned, given);
     let ready: Vec<(i32, &Planned<V::Facts>)> =
         ordinals.iter().copied().zip(&planned).filter(|(_, item)| item.ready(given)).collect();
@@ -76,8 +64,8 @@ pub(super) async fn change<V: Verb>(
     Ok(outcomes)
 }
 
-/// Changes the items together or, where the server refuses something about one of them, one by one, so that it stops
-/// none of the others.
+/// Applies the items together. If the server refuses that, applies them one by one, so that one bad item does not stop
+/// the rest.
 async fn apply_each<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
@@ -99,7 +87,7 @@ async fn apply_each<V: Verb>(
     Ok(outcomes)
 }
 
-/// Objects to every item when another number of ids than expected names a row.
+/// Objects to every item if the number of ids that name a row differs from `--expect`.
 pub(super) fn object_to_count<F>(planned: &mut [Planned<F>], expected: Option<u64>) {
     let matched = planned.iter().filter(|item| item.target.is_some()).count() as u64;
     if let Some(expected) = expected.filter(|&expected| expected != matched) {
@@ -111,16 +99,14 @@ pub(super) fn object_to_count<F>(planned: &mut [Planned<F>], expected: Option<u6
     }
 }
 
-/// Changes what ids name as a part of another change, as [`change`]: to all of them or to none.
-///
-/// # Errors
-/// Conflict (6) where one cannot be changed, saying which and why; what the database runs into.
-pub(super) async fn change_all<V: Verb>(
+/// Like [`change`], but all or nothing: an item that cannot be changed causes a conflict (6).
+pub(super) async fn change_all(
     tx: &mut AuditedTx<'_>,
-    verb: &V,
+    verb: &dyn super::any_verb::AnyVerb,
     ids: &[Uuid],
 ) -> Result<Vec<Outcome>> {
-    let outcomes = change(tx, verb, &Claim::named(ids), &verb.given(), Held::Waited, |_| {}).await?;
+    let terms = Terms { given: &verb.given(), expected: None };
+    let outcomes = verb.change(tx, &Claim::named(ids), terms, OnLocked::Wait).await?;
     match outcomes.iter().find(|outcome| outcome.result != ItemResult::Done) {
         Some(left) => Err(Error::conflict(format!("{}: {}", left.named, left.message))),
         None => Ok(outcomes),

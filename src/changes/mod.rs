@@ -1,27 +1,28 @@
-//! How every change runs: plan, approval, the change itself under locks, its record, its report.
+//! The engine behind every change: plan, approval, the change under locks, record and report.
 //!
-//! A verb says what it knows of the rows, what stands against changing them, and how to change them;
-//! everything else is here, once.
+//! A [`Verb`] supplies the facts about the rows, the objections and the write. Everything else is shared.
 
 mod agree;
+mod any_verb;
+mod assessment;
 pub mod bulk;
 mod chosen;
 mod closing;
-mod held;
 mod items;
-mod needed;
+mod locked;
 mod outcome;
 pub mod report;
+mod requirements;
 mod run;
 pub mod second_person;
 pub mod selection;
 mod subject;
-mod told;
 mod trial;
-mod view;
+pub mod verbs;
+mod warnings;
 pub mod work;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -29,6 +30,7 @@ use uuid::Uuid;
 pub use self::agree::agree;
 pub use self::chosen::Chosen;
 pub use self::closing::follow_up;
+pub use self::locked::{Locks, OnLocked};
 pub use self::outcome::{HANDED_OVER, done, moved, status};
 pub use self::run::run;
 pub use self::subject::Subject;
@@ -42,50 +44,49 @@ use crate::store::record::bulk::Members;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
 
-/// A verb: what it knows of rows, what stands against changing them, and the change.
+/// One kind of change, such as replay or park.
 #[allow(async_fn_in_trait, reason = "only ever called with static dispatch on one thread")]
 pub trait Verb {
-    /// What the verb knows of a row, for its own use.
+    /// What `plan` learns about a row and `apply` needs.
     type Facts;
 
-    /// What it does.
     fn action(&self) -> Action;
 
-    /// Other items are up next: what was looked up for those before is to be forgotten. `table`: the work table that all
-    /// of them are rows of, where that is known; an id may be in two.
+    /// Starts a new batch of items, so the verb must drop cached lookups.
+    ///
+    /// `table` is the work table of the batch, if known. It matters because an id can be in two tables.
     fn begin(&self, _table: Option<WorkTable>) {}
 
     /// The override flags that the operator gave.
     fn given(&self) -> Vec<&'static str>;
 
-    /// The options that change what is done, for the record: what they came to, once a plan was made.
+    /// The options to record. After `plan` has run, these are the resolved values.
     fn parameters(&self) -> Value {
         json!({})
     }
 
-    /// What it is about, where a filter selected these.
+    /// Lets the verb adjust what a filter selected.
     fn members(&self, selected: Members) -> Members {
         selected
     }
 
-    /// What the rows are and what stands against changing each; one entry an id, in their order.
+    /// Reads the rows and collects the objections to changing them. Returns one entry for each id, in order.
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Self::Facts>>>;
 
-    /// What is to be said of the items that goes by which of the others are changed with them; called once, when
-    /// all that stands against each is known.
+    /// Adds the notes that depend on which other items change too. Called once, after all objections are known.
     fn together(&self, _planned: &mut [Planned<Self::Facts>], _given: &[&'static str]) {}
 
-    /// Items of one transaction, where nothing else is said.
+    /// The default number of items in one transaction.
     fn chunk(&self, _capabilities: &Capabilities) -> u32 {
         bulk::CHUNK
     }
 
-    /// Whether two connections may do parts of one operation at once, with this verb between them.
+    /// Whether two connections may share this verb to work on one operation concurrently.
     fn is_shared(&self) -> bool {
         false
     }
 
-    /// What the items are, by their ids, for whoever has to recognize them; asked only where somebody looks.
+    /// Describes the items so that a person can recognize them. Called only when they are shown.
     async fn subjects(
         &self,
         _tx: &mut ReadTx<'_>,
@@ -99,17 +100,15 @@ pub trait Verb {
         vec![item.named]
     }
 
-    /// Locks all rows that a plan of these ids can come to, without waiting for any; gives those that are locked now.
-    /// Where that takes a plan, nothing.
-    async fn lock_ahead(&self, _tx: &mut AuditedTx<'_>, _ids: &[Uuid]) -> Result<Option<BTreeSet<Uuid>>> {
-        Ok(None)
-    }
+    /// Finds the rows that `ids` name and locks them, so that [`plan`](Self::plan) can run under the locks.
+    ///
+    /// As a rule it waits for the rows of a single id, and skips busy rows if there are several. Unless `on_locked` is
+    /// [`OnLocked::Wait`], it may always skip them. An item is changed only if all its [`rows`](Self::rows) are locked.
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], on_locked: OnLocked) -> Result<Locks>;
 
-    /// Locks the rows that `planned` names; gives those that are locked now.
-    async fn lock(&self, tx: &mut AuditedTx<'_>, planned: &[Planned<Self::Facts>]) -> Result<BTreeSet<Uuid>>;
-
-    /// Changes the rows, each guarded by the state it is expected in, and records them as they were.
-    /// One outcome an item, in their order; `ordinals` are the items' numbers in the record.
+    /// Changes each row if it is still in the expected state, and records it as it was before.
+    ///
+    /// Each item comes with its ordinal in the record. Returns one outcome for each item, in order.
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -117,13 +116,12 @@ pub trait Verb {
     ) -> Result<Vec<Outcome>>;
 }
 
-/// Makes a change that is a part of another one, which was approved: to all of the items or to none, and without a word.
+/// Makes a change as part of an approved one, without output.
 ///
-/// # Errors
-/// Conflict (6) where one of them cannot be changed, saying which and why; whatever the store runs into.
-pub async fn as_part<V: Verb>(
+/// It is all or nothing: an item that cannot be changed causes a conflict (6) that names the item and the reason.
+pub async fn as_part(
     context: &mut Context<'_>,
-    verb: &V,
+    verb: &dyn any_verb::AnyVerb,
     ids: Vec<Uuid>,
     whole: &Request,
 ) -> Result<Settled> {
@@ -142,10 +140,9 @@ pub async fn as_part<V: Verb>(
     context.store.mutate(&request, Mode::Apply, work).await
 }
 
-/// Why, from the flags or else from the environment of the incident. What the flags say to the store is told to it.
+/// Takes the reason from the flags or else from the environment. A missing reason is a usage error.
 ///
-/// # Errors
-/// Usage when there is none.
+/// Also passes `--allow-unknown-schema` on to the store.
 pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason> {
     if flags.allow_unknown_schema {
         context.store.allow_unknown_schema();

@@ -1,4 +1,4 @@
-//! What became of the items of a change.
+//! Builds the outcomes of items.
 
 use serde_json::Value;
 
@@ -6,10 +6,8 @@ use crate::domain::change::{ItemResult, Outcome, Planned, Tally};
 use crate::error::{Error, ExitStatus};
 use crate::store::Settled;
 
-/// The code of an item that the server refused to change.
 pub(super) const SERVER_REFUSED: &str = "server-refused";
 
-/// An item that was changed.
 pub fn done<F>(item: &Planned<F>, message: impl Into<String>, after: Value) -> Outcome {
     Outcome {
         named: item.named.to_string(),
@@ -25,15 +23,15 @@ pub fn done<F>(item: &Planned<F>, message: impl Into<String>, after: Value) -> O
 /// The code of an item that was handed to the service, which does the rest by itself.
 pub const HANDED_OVER: &str = "handed-over";
 
-/// Items as whoever asked for the change is told of them: what was handed to the service is still pending.
-pub(super) fn told(settled: &Settled) -> Settled {
-    let mut told = settled.clone();
+/// Marks the items that were handed to the service as pending, because for the operator they are not done yet.
+pub(super) fn as_reported(settled: &Settled) -> Settled {
+    let mut reported = settled.clone();
     let handed_over = |outcome: &&mut Outcome| outcome.code.as_deref() == Some(HANDED_OVER);
-    told.outcomes.iter_mut().filter(handed_over).for_each(|outcome| outcome.result = ItemResult::Pending);
-    told
+    reported.outcomes.iter_mut().filter(handed_over).for_each(|outcome| outcome.result = ItemResult::Pending);
+    reported
 }
 
-/// An item whose row was in another state than expected when it came to it.
+/// The outcome of an item whose row was no longer in the expected state.
 pub fn moved<F>(item: &Planned<F>) -> Outcome {
     Outcome {
         result: ItemResult::Skipped,
@@ -42,10 +40,10 @@ pub fn moved<F>(item: &Planned<F>) -> Outcome {
     }
 }
 
-/// An item with what stands against it; flags are named only where they would help.
+/// The outcome of an item with objections. Override flags are named only if they would help.
 pub(super) fn refused<F>(item: &Planned<F>, given: &[&'static str]) -> Outcome {
     let objections = item.decisive(given);
-    let told: Vec<String> = objections
+    let reasons: Vec<String> = objections
         .iter()
         .map(|objection| match objection.flag {
             Some(flag) => format!("{} ({flag} overrides)", objection.message),
@@ -56,11 +54,10 @@ pub(super) fn refused<F>(item: &Planned<F>, given: &[&'static str]) -> Outcome {
     Outcome {
         result,
         code: objections.first().map(|objection| objection.code.to_owned()),
-        ..done(item, told.join("; "), Value::Null)
+        ..done(item, reasons.join("; "), Value::Null)
     }
 }
 
-/// An item that the server refused to change.
 pub(super) fn refused_by_server<F>(item: &Planned<F>, why: &Error) -> Outcome {
     Outcome {
         result: ItemResult::Failed,
@@ -69,7 +66,7 @@ pub(super) fn refused_by_server<F>(item: &Planned<F>, why: &Error) -> Outcome {
     }
 }
 
-/// What is no id at all.
+/// The outcome of an argument that is not an id.
 pub(super) fn malformed(word: &str) -> Outcome {
     Outcome {
         named: word.to_owned(),

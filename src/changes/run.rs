@@ -1,7 +1,16 @@
-//! One path for every change, of one message or of forty thousand: choose, look, get approval, do, report.
+//! One path for every change, of one message or of forty thousand: select, assess, approve, apply, report.
 //!
-//! What one transaction does is chosen, judged and done in one, with one audit record. More, and what a flag or a second person
-//! needs a plan for, is kept as an operation and done chunk by chunk. Nobody is asked anything while something is locked.
+//! A change that fits into one transaction gets one audit record. A larger one, or one that needs a plan because of a
+//! flag or a second person, is stored as an operation and applied in chunks. No lock is held during a prompt.
+//!
+//! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different question:
+//!
+//! 1. What does the operator approve (`assessment.rs`)? `--yes` skips this, unless `--max-drift` needs a baseline. A stored plan
+//!    then only plans its first member, to resolve the options that are recorded.
+//! 2. What is true under the locks that [`Verb::lock`] took (`items.rs`)? The first answer is stale by now, because a prompt
+//!    can stay open for any time. Only this plan is applied, so it is never skipped.
+//!
+//! A transaction that is rolled back and tried again repeats 2. A dry run does 2 as a trial, and then 1.
 
 mod preview;
 
@@ -10,16 +19,16 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::assessment::{self, Assessment, JudgeOptions};
 use super::bulk::pace::Pace;
 use super::bulk::{self as chunks, BulkFlags, CHUNK};
-use super::held::Held;
-use super::items::{change, object_to_count};
-use super::needed::UNWATCHED;
+use super::locked::OnLocked;
 use super::outcome::{malformed, status};
 use super::report;
+use super::requirements::UNWATCHED;
 use super::trial::Trial;
-use super::view::{self, Judging, View};
 use super::{Chosen, Verb, agree, reason, second_person};
+use crate::changes::any_verb::{AnyVerb, Terms};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::printed::command;
@@ -31,92 +40,89 @@ use crate::store::record::bulk::{Claim, Members, Plan, choose, choose_canary, ke
 use crate::store::{AuditedTx, Begun, Mode, Next, ReadTx, Request, Settled, Unfinished};
 use crate::ui::Progress;
 
-/// How a change is done.
-enum Way {
-    /// In one transaction, if that is enough for all of it.
+enum Strategy {
+    /// Apply in one transaction, if the change fits into one.
     AtOnce,
-    /// So too, once it was shown to somebody who agrees.
-    Shown,
-    /// So, and to these alone where a filter found them: somebody agreed.
+    /// Show the change and ask before applying it.
+    AskFirst,
+    /// The operator agreed. Of the matches of a filter, only these members were shown and may change.
     Agreed(BTreeSet<Member>),
-    /// As a plan that is kept.
+    /// Store a plan and apply it in chunks.
     Planned,
 }
 
-/// A member, with the work table that it is a row of where that is known: an id may be in two.
+/// An id with its work table, if known, because an id can be in two tables.
 type Member = (Option<WorkTable>, Uuid);
 
-/// What was seen of a change.
-struct Seen {
+/// What the operator is asked to approve.
+struct Proposal {
     service: String,
-    view: Option<View>,
-    /// All members, where they are few.
+    assessment: Option<Assessment>,
+    /// The members, if they fit into one transaction.
     members: BTreeSet<Member>,
 }
 
-/// A change, with the flags that say how.
-struct Change<'a, V> {
-    verb: &'a V,
+struct Change<'a> {
+    verb: &'a dyn AnyVerb,
     chosen: &'a Chosen,
     flags: &'a ChangeFlags,
     bulk: &'a BulkFlags,
     request: Request,
     pace: Pace,
-    /// The ids, where these are what it is about and one transaction does them.
+    /// The ids, if the change was given by ids and fits into one transaction.
     named: Option<&'a [Uuid]>,
     production: bool,
-    /// Whether it is to be done now.
-    asks: bool,
-    /// Whether it need not be said how many items are expected.
+    /// False for `--dry-run` and `--plan-only`.
+    applies_now: bool,
+    /// Whether the change is exempt from stating how many items it expects.
     counted: bool,
-    /// The override flags that were given, and what somebody allowed by a yes at the prompt.
+    /// The override flags that were given, or granted by a yes at the prompt.
     given: Vec<&'static str>,
-    /// Whether it goes on without the second person whom it needs.
+    /// Whether the required approval of a second person is skipped.
     glass_broken: bool,
 }
 
-/// Runs a change from what it is about to its exit code.
+/// Runs a change from selection to exit code.
 ///
-/// # Errors
-/// Usage (2), missing approval (5), another number of items than expected (6), whatever the store runs into, and output (74),
-/// which says whether the change was made.
-pub async fn run<V: Verb>(
+/// Fails if approval is missing (5) or the number of items is unexpected (6). An output error (74) says whether the
+/// change was made.
+pub async fn run(
     context: &mut Context<'_>,
-    verb: &V,
+    verb: &dyn AnyVerb,
     chosen: &Chosen,
     flags: &ChangeFlags,
     bulk: &BulkFlags,
 ) -> Result<ExitStatus> {
     let mut change = Change::new(context, verb, chosen, flags, bulk)?;
     let (action, named) = (verb.action(), change.named);
-    report::check(context.console.layout(), named.is_some(), !change.asks)?;
+    report::check(context.console.layout(), named.is_some(), !change.applies_now)?;
     if let Some([]) = named
         && chosen.malformed.is_empty()
     {
-        return change.tell_nothing(context);
+        return change.report_empty(context);
     }
     if let Some(ids) = named {
-        // How many of them name a row is seen, and compared with --expect, when their rows are looked at.
+        // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
         expect(count, flags.expect.map(|_| count), bulk, change.counted)?;
     }
-    if !change.asks {
+    if !change.applies_now {
         return change.preview(context).await;
     }
-    // What is wrong with the command line comes before an approval that is missing; but what a filter finds takes long to look at.
+    // Usage errors come before a missing approval. But assessing the matches of a filter is slow, so fail before that.
     if !flags.yes && named.is_none() && !context.console.interactive() {
         return Err(agree::missing(action));
     }
     let needs_plan = named.is_none() && (bulk.reserve || change.pace != Pace::default());
-    let mut way = match (needs_plan, flags.yes) {
-        (true, _) => Way::Planned,
-        (false, true) => Way::AtOnce,
-        (false, false) => Way::Shown,
+    let mut strategy = match (needs_plan, flags.yes) {
+        (true, _) => Strategy::Planned,
+        (false, true) => Strategy::AtOnce,
+        (false, false) => Strategy::AskFirst,
     };
     let (mut agreed, mut asked) = (false, false);
-    let (planned, seen) = loop {
-        if matches!(way, Way::AtOnce) && !agreed {
-            // Who has approved beforehand is told where it goes to.
+    let (planned, proposal) = loop {
+        if matches!(strategy, Strategy::AtOnce) && !agreed {
+            // Even with `--yes`, say which database is about to change.
             let service = match change.production {
                 true => context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?,
                 false => String::new(),
@@ -124,35 +130,37 @@ pub async fn run<V: Verb>(
             agree(context, action, &service, flags.yes, (1, 1), |_| {})?;
             agreed = true;
         }
-        if let (Way::Shown, Some(ids)) = (&way, named) {
-            let seen = change.look_at(context, ids, &Trial::default()).await?;
-            asked = change.ask(context, &seen)?;
+        if let (Strategy::AskFirst, Some(ids)) = (&strategy, named) {
+            let proposal = change.assess_ids(context, ids, &Trial::default()).await?;
+            asked = change.ask(context, &proposal)?;
             agreed = true;
-            way = Way::Agreed(BTreeSet::new());
+            strategy = Strategy::Agreed(BTreeSet::new());
         }
         let progress = change.progress(context);
         let begin =
-            async |tx: &mut AuditedTx<'_>| change.begin(tx, &way, (&Trial::default(), &progress)).await;
+            async |tx: &mut AuditedTx<'_>| change.begin(tx, &strategy, (&Trial::default(), &progress)).await;
         let begun = context.store.operate(&change.request, Mode::Apply, begin).await;
         drop(progress);
-        way = match begun {
-            Ok(Begun::Planned(plan, seen)) => break (plan, seen),
+        strategy = match begun {
+            Ok(Begun::Planned(plan, proposal)) => break (plan, proposal),
             Ok(Begun::Done(settled)) => return change.conclude(context, &settled, asked),
-            Ok(Begun::Left(Some(seen))) => {
+            Ok(Begun::Left(Some(proposal))) => {
                 context.adopt_server_clock();
-                asked = change.ask(context, &seen)?;
+                asked = change.ask(context, &proposal)?;
                 agreed = true;
-                Way::Agreed(seen.members)
+                Strategy::Agreed(proposal.members)
             }
-            // Others hold some of the rows.
-            Ok(Begun::Left(None)) => Way::Planned,
-            // Whether one person may do it alone is for our schema to say, when it sees what it comes to.
-            Err(refusal) if refusal.status() == ExitStatus::Declined && !matches!(way, Way::Planned) => {
+            // Other sessions have locked some of the rows.
+            Ok(Begun::Left(None)) => Strategy::Planned,
+            // Triggers in our schema decide whether a second person is needed, once they see the size of the change.
+            Err(refusal)
+                if refusal.status() == ExitStatus::Declined && !matches!(strategy, Strategy::Planned) =>
+            {
                 if flags.break_glass && !change.glass_broken {
                     change.glass_broken = true;
-                    way
+                    strategy
                 } else if action.can_be_planned() {
-                    Way::Planned
+                    Strategy::Planned
                 } else {
                     return Err(second_person::cannot_wait(action.name()));
                 }
@@ -160,21 +168,21 @@ pub async fn run<V: Verb>(
             Err(error) => return Err(error),
         };
     };
-    let Some(seen) = seen else { return Err(Error::bug("a plan was not looked at")) };
+    let Some(proposal) = proposal else { return Err(Error::bug("a plan was not looked at")) };
     context.adopt_server_clock();
-    change.go_on(context, &planned, &seen, agreed).await
+    change.apply_plan(context, &planned, &proposal, agreed).await
 }
 
-impl<'a, V: Verb> Change<'a, V> {
+impl<'a> Change<'a> {
     fn new(
         context: &Context<'_>,
-        verb: &'a V,
+        verb: &'a dyn AnyVerb,
         chosen: &'a Chosen,
         flags: &'a ChangeFlags,
         bulk: &'a BulkFlags,
     ) -> Result<Self> {
         let why = reason(context, flags)?;
-        let asks = !flags.dry_run && !bulk.plan_only;
+        let applies_now = !flags.dry_run && !bulk.plan_only;
         let named = chosen.few(bulk.chunk.unwrap_or(CHUNK)).filter(|_| !bulk.plan_only);
         let ids = named.iter().copied().flatten().map(Uuid::to_string);
         let request = Request {
@@ -194,7 +202,7 @@ impl<'a, V: Verb> Change<'a, V> {
                 None => bulk.pace.pace(verb.action(), &Value::Null)?,
             },
             production: context.settings.is_production(),
-            counted: context.console.interactive() || !asks || names_its_number(verb.action()),
+            counted: context.console.interactive() || !applies_now || has_implied_count(verb.action()),
             given: verb.given(),
             glass_broken: false,
             verb,
@@ -203,7 +211,7 @@ impl<'a, V: Verb> Change<'a, V> {
             bulk,
             request,
             named,
-            asks,
+            applies_now,
         })
     }
 
@@ -211,30 +219,32 @@ impl<'a, V: Verb> Change<'a, V> {
         context.console.progress(&format!("{}: looking at the items", self.verb.action().name()), None)
     }
 
-    /// In the transaction of the operation: does all of it where that is the way and one transaction is enough, or looks at it.
-    /// Gives what was seen; nothing where others hold rows of it.
+    /// Runs the first transaction of the operation: applies the whole change if the strategy and the size allow, or
+    /// else assesses it.
+    ///
+    /// Returns no proposal if other sessions have locked some of the rows.
     async fn begin(
         &self,
         tx: &mut AuditedTx<'_>,
-        way: &Way,
+        strategy: &Strategy,
         (trial, progress): (&Trial, &Progress),
-    ) -> Result<Next<Option<Seen>>> {
+    ) -> Result<Next<Option<Proposal>>> {
         let Self { verb, flags, bulk, pace, chosen, .. } = self;
-        if let (Some(ids), Way::AtOnce | Way::Agreed(_)) = (self.named, way) {
-            return self.at_once(tx, vec![Claim::named(ids)], Held::Waited).await;
+        if let (Some(ids), Strategy::AtOnce | Strategy::Agreed(_)) = (self.named, strategy) {
+            return self.at_once(tx, vec![Claim::named(ids)], OnLocked::Wait).await;
         }
         if let Some(word) = chosen.malformed.first() {
             return Err(Error::usage(format!("'{word}' is not an id"))
                 .hint("what is planned as one operation needs every id to be one"));
         }
         let count = choose(tx, &chosen.members, verb.action()).await?;
-        if let Way::Agreed(shown) = way {
+        if let Strategy::Agreed(shown) = strategy {
             let mut claims = take_all(tx).await?;
             for claim in &mut claims {
                 let table = claim.table;
                 claim.retain(|id| shown.contains(&(table, id)));
             }
-            return self.at_once(tx, claims, Held::Passed).await;
+            return self.at_once(tx, claims, OnLocked::Refuse).await;
         }
         if self.named.is_none() {
             expect(count, flags.expect, bulk, self.counted)?;
@@ -242,15 +252,15 @@ impl<'a, V: Verb> Change<'a, V> {
         if count == 0 && matches!(chosen.members, Members::Tails(..)) {
             return Err(Error::conflict("none of the ids names a row that waits"));
         }
-        if self.asks && count == 0 {
+        if self.applies_now && count == 0 {
             return Ok(Next::Done(Vec::new(), Vec::new()));
         }
         let fits = count <= u64::from(bulk.chunk.unwrap_or(CHUNK).min(CHUNK));
-        if matches!(way, Way::AtOnce) && fits {
+        if matches!(strategy, Strategy::AtOnce) && fits {
             let claims = take_all(tx).await?;
-            return self.at_once(tx, claims, Held::Left).await;
+            return self.at_once(tx, claims, OnLocked::Defer).await;
         }
-        if self.production && self.asks {
+        if self.production && self.applies_now {
             let count = i64::try_from(count).unwrap_or(i64::MAX);
             bulk.pace.is_decided(verb.action(), pace, count)?;
         }
@@ -258,44 +268,49 @@ impl<'a, V: Verb> Change<'a, V> {
             Some(count) => choose_canary(tx, count).await?,
             None => 0,
         };
-        // Who has approved beforehand is shown nothing; drift is what is not as it was judged.
-        let view = if !self.asks || pace.measures_drift() || !flags.yes {
-            let judging =
-                Judging { given: &self.given, trial, asked: matches!(way, Way::Shown) && count == 1 };
-            let view = View::of_members(tx, *verb, (&chosen.members, canary), &judging, progress).await?;
+        // With `--yes` nothing is shown, so the items are judged only as a baseline for `--max-drift`.
+        let assessment = if !self.applies_now || pace.measures_drift() || !flags.yes {
+            let options = JudgeOptions {
+                given: &self.given,
+                trial,
+                asked: matches!(strategy, Strategy::AskFirst) && count == 1,
+            };
+            let assessment =
+                Assessment::of_members(tx, *verb, (&chosen.members, canary), &options, progress).await?;
             let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
-            keep_judgement(tx, count(view.judged), count(view.ready())).await?;
-            Some(view)
+            keep_judgement(tx, count(assessment.judged), count(assessment.ready())).await?;
+            Some(assessment)
         } else {
-            view::resolve(tx, *verb).await?;
+            assessment::resolve(tx, *verb).await?;
             None
         };
         tx.resolve_parameters(self.recorded());
         let service = tx.capabilities().service.clone();
-        if matches!(way, Way::Shown) && fits {
+        if matches!(strategy, Strategy::AskFirst) && fits {
             let claims = take_all(tx).await?;
             let members =
                 claims.iter().flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id))).collect();
-            return Ok(Next::Leave(Some(Seen { service, view, members })));
+            return Ok(Next::Leave(Some(Proposal { service, assessment, members })));
         }
-        Ok(Next::Keep(Some(Seen { service, view, members: BTreeSet::new() })))
+        Ok(Next::Keep(Some(Proposal { service, assessment, members: BTreeSet::new() })))
     }
 
-    /// Does all of these; nothing where others hold rows that are to stay for later.
+    /// Applies all claims in this transaction, or none if a locked row has to be deferred.
     async fn at_once(
         &self,
         tx: &mut AuditedTx<'_>,
         claims: Vec<Claim>,
-        held: Held,
-    ) -> Result<Next<Option<Seen>>> {
+        on_locked: OnLocked,
+    ) -> Result<Next<Option<Proposal>>> {
         if self.glass_broken {
             approvals::break_glass(tx).await?;
         }
         let expected = self.flags.expect.filter(|_| self.named.is_some());
         let (mut places, mut outcomes): (Vec<i32>, Vec<Outcome>) = (Vec::new(), Vec::new());
         for claim in claims {
-            let object = |planned: &mut [_]| object_to_count(planned, expected);
-            outcomes.extend(change(tx, self.verb, &claim, &self.given, held, object).await?);
+            outcomes.extend(
+                self.verb.change(tx, &claim, Terms { given: &self.given, expected }, on_locked).await?,
+            );
             places.extend(claim.ordinals);
         }
         if outcomes.iter().any(|outcome| outcome.result == ItemResult::Pending) {
@@ -306,7 +321,7 @@ impl<'a, V: Verb> Change<'a, V> {
         Ok(Next::Done(places, outcomes))
     }
 
-    /// The options as they are recorded, from which the verb can be made again.
+    /// The options to record, from which the verb can be rebuilt.
     fn recorded(&self) -> Value {
         let mut parameters = self.verb.parameters();
         if let Some(fields) = parameters.as_object_mut() {
@@ -319,40 +334,43 @@ impl<'a, V: Verb> Change<'a, V> {
         parameters
     }
 
-    /// Looks at what ids name, in a transaction that only reads.
-    async fn look_at(&self, context: &mut Context<'_>, ids: &[Uuid], trial: &Trial) -> Result<Seen> {
-        let judging = Judging { given: &self.given, trial, asked: self.asks && ids.len() == 1 };
+    /// Assesses the given ids in a read-only transaction.
+    async fn assess_ids(&self, context: &mut Context<'_>, ids: &[Uuid], trial: &Trial) -> Result<Proposal> {
+        let options = JudgeOptions { given: &self.given, trial, asked: self.applies_now && ids.len() == 1 };
         let look = async |tx: &mut ReadTx<'_>| {
-            let object = |planned: &mut [_]| object_to_count(planned, self.flags.expect);
-            let view = View::of_named(tx, self.verb, (ids, self.chosen), &judging, object).await?;
+            let assessment =
+                Assessment::of_named(tx, self.verb, (ids, self.chosen), &options, self.flags.expect).await?;
             let service = tx.capabilities().service.clone();
-            Ok(Seen { service, view: Some(view), members: BTreeSet::new() })
+            Ok(Proposal { service, assessment: Some(assessment), members: BTreeSet::new() })
         };
-        let seen = context.store.read(look).await?;
+        let proposal = context.store.read(look).await?;
         context.adopt_server_clock();
-        Ok(seen)
+        Ok(proposal)
     }
 
-    /// Gets the approval of whoever does it, who sees what was seen, and notes what a yes allows. Gives whether somebody was asked.
-    fn ask(&mut self, context: &mut Context<'_>, seen: &Seen) -> Result<bool> {
+    /// Gets the operator's approval and adds the overrides that a yes grants. Returns whether there was a prompt.
+    fn ask(&mut self, context: &mut Context<'_>, proposal: &Proposal) -> Result<bool> {
         let count = |count: u64| usize::try_from(count).unwrap_or(usize::MAX);
-        let of = seen.view.as_ref().map_or((1, 1), |view| (count(view.with_a_yes()), count(view.members)));
+        let of = proposal
+            .assessment
+            .as_ref()
+            .map_or((1, 1), |assessment| (count(assessment.with_a_yes()), count(assessment.members)));
         let (action, yes) = (self.verb.action(), self.flags.yes);
-        let asked = agree(context, action, &seen.service, yes, of, |console| {
-            seen.view.iter().for_each(|view| report::before(console, action, view));
+        let asked = agree(context, action, &proposal.service, yes, of, |console| {
+            proposal.assessment.iter().for_each(|assessment| report::before(console, action, assessment));
         })?;
         if asked {
-            self.given.extend(seen.view.iter().flat_map(|view| &view.by_a_yes));
+            self.given.extend(proposal.assessment.iter().flat_map(|assessment| &assessment.by_a_yes));
         }
         Ok(asked)
     }
 
-    /// Goes on with a plan that is kept.
-    async fn go_on(
+    /// Applies a stored plan once it has the approvals that it needs.
+    async fn apply_plan(
         &mut self,
         context: &mut Context<'_>,
         planned: &Plan,
-        seen: &Seen,
+        proposal: &Proposal,
         agreed: bool,
     ) -> Result<ExitStatus> {
         let request = self.request.clone();
@@ -373,7 +391,7 @@ impl<'a, V: Verb> Change<'a, V> {
         }
         context.store.progress().under_way(Some(Unfinished::Items(operation)));
         let by = chunks::by(&request);
-        if !agreed && let Err(declined) = self.ask(context, seen) {
+        if !agreed && let Err(declined) = self.ask(context, proposal) {
             context.store.cancel_operation(&request, &by).await?;
             return Err(declined);
         }
@@ -386,16 +404,15 @@ impl<'a, V: Verb> Change<'a, V> {
         chunks::apply(context, self.verb, &request, &by, (self.bulk.chunk, self.pace)).await
     }
 
-    /// Tells how an operation of one transaction ended.
-    fn conclude(&self, context: &mut Context<'_>, settled: &Settled, told: bool) -> Result<ExitStatus> {
+    fn conclude(&self, context: &mut Context<'_>, settled: &Settled, warned: bool) -> Result<ExitStatus> {
         context.adopt_server_clock();
         let (action, tally) = (self.verb.action(), settled.tally());
-        report::conclude(context, action, settled, (self.named.is_some(), told), &self.given)?;
+        report::conclude(context, action, settled, (self.named.is_some(), warned), &self.given)?;
         Ok(if tally.matched() > 0 { status(tally) } else { context.status_of_list(0) })
     }
 
-    /// Nothing was given, which is no mistake of a pipe: nothing is done, and nothing recorded.
-    fn tell_nothing(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    /// Reports an empty list of ids. That is normal in a pipe, so it is no error and leaves no record.
+    fn report_empty(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let nothing = Settled { operation_id: self.request.operation_id, outcomes: Vec::new() };
         let kind = if self.flags.dry_run { &report::PREVIEW } else { &report::KIND };
         report::report(context, kind, self.verb.action(), &nothing, &self.given, false)?;
@@ -405,15 +422,14 @@ impl<'a, V: Verb> Change<'a, V> {
 
 const RESERVED_LATER: &str = "its dead letters are held once it is approved and applied";
 
-/// Whether what it is about says how many items are expected: one operation, one file, findings that somebody looked at.
-fn names_its_number(action: Action) -> bool {
+/// Whether the input already fixes the number of items: one operation, one file, or findings that somebody reviewed.
+fn has_implied_count(action: Action) -> bool {
     matches!(action, Action::Undo | Action::Restore | Action::Import | Action::Resolve | Action::Edit)
 }
 
-/// Refuses a number of items that the operator did not expect. `counted`: nothing has to be said of it.
+/// Refuses a number of items that contradicts `--expect` or `--max-items`.
 ///
-/// # Errors
-/// Conflict (6) for another number; usage (2) for many where nobody watches and none was named.
+/// A large change needs one of these flags, unless `counted` exempts it.
 fn expect(count: u64, expected: Option<u64>, bulk: &BulkFlags, counted: bool) -> Result<()> {
     let conflict = |message: String| {
         Err(Error::new(ExitStatus::Conflict, message).hint("look at the selection with `--dry-run`"))

@@ -1,4 +1,4 @@
-//! What happens where a second person has to approve a change: it is planned, kept, and stops.
+//! Messages about changes that need a second person's approval. Such a change is stored as a plan and stops.
 
 use uuid::Uuid;
 
@@ -7,12 +7,11 @@ use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus};
 use crate::store::record::bulk::Operation;
 
-/// What a dry run says that the real one would need.
 pub(super) const NEEDED: &str = "the approval of a second person";
 const EMERGENCY: &str =
     "only in an emergency: `--break-glass` skips the approval, which is recorded permanently";
 
-/// Says that nothing is done until a second person has approved the operation, and how that goes on.
+/// The error for an operation that waits for approval, with the next steps.
 pub fn missing(operation: Uuid, action: &str) -> Error {
     Error::new(
         ExitStatus::Declined,
@@ -26,7 +25,7 @@ pub fn missing(operation: Uuid, action: &str) -> Error {
     .hint(EMERGENCY)
 }
 
-/// How an operation stands with the second person whom it needs; nothing where it needs none.
+/// Describes the approval status of an operation, or returns `None` if it needs no approval.
 pub fn told(operation: &Operation, now: Instant) -> Option<String> {
     if let Some(broken) = operation.glass_broken_at {
         return Some(format!("it went on without the approval of a second person {}", broken.ago(now)));
@@ -40,7 +39,7 @@ pub fn told(operation: &Operation, now: Instant) -> Option<String> {
     Some(format!("{decision} {} by {by}: {why}{over}", at.ago(now)))
 }
 
-/// Says that a change needs a second person, and cannot wait for one: what it would do is not kept.
+/// The error for a change that needs approval but cannot be stored as a plan.
 pub(super) fn cannot_wait(action: &str) -> Error {
     Error::new(
         ExitStatus::Declined,

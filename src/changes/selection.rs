@@ -1,4 +1,4 @@
-//! What a change is about: ids, or a filter.
+//! Selects the items of a change, by ids or by a filter.
 
 use clap::Args;
 use serde_json::{Map, Value, json};
@@ -17,12 +17,11 @@ use crate::flags::reason::ChangeFlags;
 use crate::settings::Settings;
 use crate::store::record::bulk::Members;
 
-/// Filter flags by which a change finds what it is about.
+/// Filter flags that can select the items of a change.
 pub trait Filter: Args {
     /// The tables that `--table` names.
     type Table: Copy;
 
-    /// Those that were named.
     fn tables(&self) -> &[Self::Table];
 
     /// The conditions besides the table, by their flags.
@@ -31,10 +30,9 @@ pub trait Filter: Args {
     /// Whether the conditions besides the table can leave anything out.
     fn narrows(&self) -> bool;
 
-    /// The tables that were named, for the record.
     fn recorded_tables(&self) -> Value;
 
-    /// All of the filter, for the record.
+    /// The whole filter for the record, with `--where` conditions redacted.
     fn recorded(&self) -> Map<String, Value> {
         let mut recorded = self.given();
         if let Some(Value::Array(conditions)) = recorded.get_mut("where") {
@@ -47,10 +45,7 @@ pub trait Filter: Args {
         recorded
     }
 
-    /// What passes; the settings say how errors are judged.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read.
+    /// Turns the flags into members. The settings decide how errors are judged.
     fn members(self, settings: &Settings) -> Result<Members>;
 }
 
@@ -102,15 +97,12 @@ impl Filter for WorkFlags {
     }
 }
 
-/// Refuses a reason that lost its quotes, whose other words stand among the ids.
-///
-/// # Errors
-/// Usage (2), with the reason as it is to be written.
+/// Detects an unquoted reason whose words ended up among the ids. The error shows how to quote it.
 pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
     unquoted::reason(&context.argv, |word| ids.iter().any(|id| id == word)).map_or(Ok(()), Err)
 }
 
-// Ids or a filter, and how many items are done.
+// Ids or a filter, with the flags for many items.
 #[derive(Args, Clone, Debug)]
 pub struct Selection<F: Filter> {
     /// Messages, by their ids; `-` reads ids from standard input, one a line. Without ids: every message that matches the filter
@@ -126,7 +118,7 @@ pub struct Selection<F: Filter> {
 }
 
 impl<F: Filter> Selection<F> {
-    /// The one table that is named.
+    /// The table, if `--table` names exactly one.
     pub fn table(&self) -> Option<F::Table> {
         match *self.filter.tables() {
             [table] => Some(table),
@@ -134,15 +126,12 @@ impl<F: Filter> Selection<F> {
         }
     }
 
-    /// Holds the dead letters of a plan until it comes to them.
+    /// Holds the dead letters of the plan until their turn comes.
     pub fn reserve(&mut self) {
         self.bulk.reserve = true;
     }
 
-    /// Does it to the selection.
-    ///
-    /// # Errors
-    /// Usage (2) where nothing is selected, or two ways at once; what every change may run into.
+    /// Runs the verb on the selection, which must be either ids or a filter.
     pub async fn run<V: Verb>(
         self,
         context: &mut Context<'_>,
@@ -152,8 +141,8 @@ impl<F: Filter> Selection<F> {
         let Self { ids, filter, all, bulk } = self;
         check_quotes(context, &ids)?;
         let filtered = !filter.given().is_empty();
-        // `--table` says in which table an id is meant, so that alone it is no filter: the ids may have got lost. Nor is `--type '*'`,
-        // which may be a pattern that a script left empty.
+        // `--table` alone is not a filter: it also qualifies ids, which may have got lost. Nor is `--type '*'`, which
+        // may come from an empty variable in a script.
         if ids.is_empty() && !filter.narrows() && !all {
             let what = if filtered { "the filter leaves nothing out" } else { "nothing is selected" };
             return Err(Error::usage(what).hint(
@@ -180,17 +169,16 @@ impl<F: Filter> Selection<F> {
 }
 
 impl Selection<DeadLetterFlags> {
-    /// Whether a filter chooses that says nothing of how the dead letters stand.
+    /// Whether the selection is a filter without `--status`.
     pub fn finds_unasked(&self) -> bool {
         self.ids.is_empty() && !self.filter.given().contains_key("status")
     }
 }
 
 impl Selection<WorkFlags> {
-    /// Does it to the rows that are named and to all that are behind them in their streams: one operation.
+    /// Runs the verb on the named rows and all their followers, as one operation.
     ///
-    /// # Errors
-    /// Usage (2) without ids, or with one that is none; conflict (6) where none names a row; what every change may run into.
+    /// Fails with a conflict (6) if no id names a row.
     pub async fn run_with_followers<V: Verb>(
         self,
         context: &mut Context<'_>,

@@ -1,37 +1,34 @@
-//! What an item is in the words by which a person on call recognizes it: its type, and the error that it failed with.
+//! Describes an item by its type and error, which is how the person on call recognizes it.
 
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::signature::{ErrorSignature, normalized, signature};
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::domain::work_row::WorkRow;
 
-/// How wide an error is told.
 const ERROR_WIDTH: usize = 120;
 
 /// A message, or the work of a projection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subject {
-    /// The type; of a projection's work its name.
+    /// The message type, or the name of the projection.
     pub name: String,
-    /// The text of its last error.
     pub error: Option<String>,
 }
 
 impl Subject {
-    /// Of a dead letter, with the text of its error, which most lists of them lack.
+    /// The error is passed separately, because most queries for dead letters do not fetch it.
     pub fn of_letter(letter: &DeadLetter, error: Option<String>) -> Self {
         let name = letter.perspective_name.as_ref().unwrap_or(&letter.message_type);
         Self { name: name.clone(), error }
     }
 
-    /// Of a work row.
     pub fn of_row(row: &WorkRow) -> Self {
         let name = row.perspective_name.as_ref().or(row.message_type.as_ref());
         Self { name: name.cloned().unwrap_or_default(), error: row.error.clone() }
     }
 
-    /// Before what is to be said of it: its type without namespace and assembly, and the first line of its error.
-    pub fn told(&self) -> String {
+    /// The type without namespace and assembly, and the first line of the error.
+    pub fn describe(&self) -> String {
         let name = self.name.split(',').next().unwrap_or_default();
         let name = name.rsplit('.').next().unwrap_or_default();
         let error = escape_terminal(first_line(self.error.as_deref().unwrap_or_default())).into_owned();
@@ -41,7 +38,7 @@ impl Subject {
         parts.join(", ")
     }
 
-    /// The signature of its error, and that in words.
+    /// The signature of the error and its normalized text.
     pub fn signature(&self) -> Option<(ErrorSignature, String)> {
         let error = self.error.as_deref()?;
         Some((signature(error)?, normalized(error)))
@@ -53,9 +50,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_message_is_told_by_its_type_and_the_first_line_of_its_error() {
+    fn a_message_is_described_by_its_type_and_the_first_line_of_its_error() {
         let of = |name: &str, error: Option<&str>| {
-            Subject { name: name.to_owned(), error: error.map(str::to_owned) }.told()
+            Subject { name: name.to_owned(), error: error.map(str::to_owned) }.describe()
         };
         let error = "\nSystem.TimeoutException: no answer\n   at Shop.Send()";
         assert_eq!(

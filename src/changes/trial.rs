@@ -1,25 +1,22 @@
-//! A dry run is the change itself, taken back: what the server would say to it shows in nothing less.
+//! A dry run makes the real change and rolls it back, because nothing else shows how the server would respond.
 
 use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use super::needed::{DRY, Needed};
+use super::requirements::{DRY, Requirements};
 use crate::domain::change::Outcome;
 use crate::error::{Error, ExitStatus, Result};
 use crate::ui::Console;
 
 /// Most items that are tried; a larger trial would make workers skip the rows that it locks.
 pub(super) const ITEMS: usize = 500;
-/// Why more are not.
 pub(super) const TOO_MANY: &str = "trying so many rows would lock them for the workers";
 
-/// What came of the change.
 #[derive(Debug, Default)]
 pub(super) struct Trial {
-    /// What became of the items by their ids, where it was tried and not refused as a whole.
+    /// The outcomes by id. Empty if the change was not tried, or was refused as a whole.
     outcomes: BTreeMap<String, Outcome>,
-    /// Why it was not tried.
     not_tried: Option<&'static str>,
     /// Why it would be refused as a whole.
     refusal: Option<Error>,
@@ -28,11 +25,10 @@ pub(super) struct Trial {
 }
 
 impl Trial {
-    /// Makes the change by `attempt`, which takes it back and gives what became of the items, or why it did not try. Its argument
-    /// says to do what a second person would have to approve.
+    /// Runs `attempt`, which makes the change, rolls it back, and returns the outcomes or its reason for not trying.
     ///
-    /// # Errors
-    /// What keeps even a plan from being made.
+    /// Its argument tells it to skip the second person's approval. Only errors that would also prevent a plan are
+    /// returned.
     pub async fn of(
         mut attempt: impl AsyncFnMut(bool) -> Result<std::result::Result<Vec<Outcome>, &'static str>>,
     ) -> Result<Self> {
@@ -48,7 +44,7 @@ impl Trial {
                 Ok(Self { outcomes: by_id.collect(), ..trial })
             }
             Ok(Err(why)) => Ok(Self { not_tried: Some(why), ..trial }),
-            // A lock that somebody holds keeps no plan from being made either.
+            // A plan can still be made after these errors, including a lock conflict.
             Err(error)
                 if matches!(
                     error.status(),
@@ -61,12 +57,11 @@ impl Trial {
         }
     }
 
-    /// What became of an item.
     pub fn outcome(&self, named: Uuid) -> Option<&Outcome> {
         self.outcomes.get(&named.to_string())
     }
 
-    /// Says where no more than the plan is shown, and why.
+    /// Explains why only the plan is shown, if the trial was skipped or failed.
     pub fn tell(&self, console: &mut Console) {
         if let Some(why) = self.not_tried {
             console.note(&format!("this dry run is the plan alone: {why}"));
@@ -80,14 +75,20 @@ impl Trial {
         }
     }
 
-    /// The last words of a dry run: what the real one would need, or that it would be refused. As [`Needed::tell`].
-    pub fn conclude(&self, console: &mut Console, needed: &Needed, approval: &[String], also: &[&str]) {
+    /// Prints what the real run would need (see [`Requirements::tell`]), or that it would be refused.
+    pub fn conclude(
+        &self,
+        console: &mut Console,
+        requirements: &Requirements,
+        approval: &[String],
+        also: &[&str],
+    ) {
         match &self.refusal {
             Some(refusal) => {
-                needed.tell_more(console);
+                requirements.tell_more(console);
                 console.note(&format!("{DRY}; the real run would be refused: {refusal}"));
             }
-            None => needed.tell(console, approval, also),
+            None => requirements.tell(console, approval, also),
         }
     }
 }

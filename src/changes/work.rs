@@ -12,8 +12,9 @@ use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::changes::work::line::Lines;
 use crate::changes::work::retention::Renewals;
-use crate::changes::{Subject, done, moved};
+use crate::changes::{Locks, Subject, done, moved};
 use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
 use crate::domain::other_id::{OtherId, nowhere};
 use crate::domain::printed::command;
@@ -23,24 +24,23 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::store::service::capabilities::Capabilities;
-use crate::store::service::dead_letters::{self, Named};
+use crate::store::service::dead_letters::{self, LetterMatches};
 use crate::store::service::parks::{self, Park};
 use crate::store::service::ring::{self, Rung};
 use crate::store::service::work_rows;
-use crate::store::service::writes::compared::{self, Given};
+use crate::store::service::writes::compared::{self, AssignedValues};
 use crate::store::service::writes::schedules;
 use crate::store::service::{instances, other_ids};
 use crate::store::{AuditedTx, Decoded, ReadTx};
 
-/// What to do instead of giving a time that has passed.
+/// The hint for a time in the past.
 pub const RETRY_NOW: &str = "`retry` without a time lets a message run now";
-/// What to do where the time of a plan has passed before it was applied.
+/// The hint for a plan whose time passed before it was applied.
 pub const PLAN_ANEW: &str = "cancel the operation, and plan it anew";
-/// The flag that allows what must run at most once to run again.
 pub const BREAK_AT_MOST_ONCE: &str = "--break-at-most-once";
 
 overrides! {
-    // What lets a verb change work rows that it leaves alone otherwise.
+    // Overrides for the guards on work rows.
     #[command(next_help_heading = "Guards")]
     pub struct GuardFlags {
         /// Also messages that a live instance is working on; what it reports may overwrite the change
@@ -61,19 +61,18 @@ pub struct Guards {
 }
 
 impl Guards {
-    /// Only rows of this table from now on; `None`: as before.
+    /// Restricts later lookups to this table. `None` changes nothing.
     pub fn only(&self, table: Option<WorkTable>) {
         if table.is_some() {
             self.table.set(table);
         }
     }
 
-    /// The table that was named.
     pub fn table(&self) -> Option<WorkTable> {
         self.table.get()
     }
 
-    /// As they were recorded with a planned operation.
+    /// Rebuilds the guards from the parameters of a planned operation.
     pub fn recorded(parameters: &Value) -> Self {
         Self {
             table: Cell::new(
@@ -83,16 +82,34 @@ impl Guards {
         }
     }
 
-    /// The override flags given.
     pub fn given(&self) -> Vec<&'static str> {
         self.flags.given()
     }
 }
 
-/// What the rows of a plan are, by their ids.
 pub fn subjects(planned: &[Planned<WorkRow>]) -> BTreeMap<Uuid, Subject> {
     let subject = |item: &Planned<WorkRow>| Some((item.named, Subject::of_row(item.facts.as_ref()?)));
     planned.iter().filter_map(subject).collect()
+}
+
+/// The rows of each id. An id can be in two tables.
+type RowsById = BTreeMap<Uuid, Vec<(WorkTable, Decoded<WorkRow>)>>;
+
+async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &Guards) -> Result<RowsById> {
+    let mut found = RowsById::new();
+    for (key, row) in work_rows::by_id(tx, ids).await? {
+        if guards.table().is_none_or(|table| table == key.table) {
+            found.entry(key.message_id).or_default().push((key.table, row));
+        }
+    }
+    Ok(found)
+}
+
+/// Finds the same rows as [`find`] in one statement, only to lock them. The objections are incomplete.
+pub async fn locate(tx: &mut ReadTx<'_>, ids: &[Uuid], guards: &Guards) -> Result<Vec<Planned<WorkRow>>> {
+    let mut found = by_id(tx, ids, guards).await?;
+    let (live, now) = (BTreeSet::new(), tx.now());
+    Ok(ids.iter().map(|&id| planned(id, found.remove(&id).unwrap_or_default(), &live, now)).collect())
 }
 
 /// Finds the rows that ids name, with the objections that every verb on work rows has: processed, or
@@ -103,12 +120,7 @@ pub async fn find(
     guards: &Guards,
     action: Action,
 ) -> Result<Vec<Planned<WorkRow>>> {
-    let mut found: BTreeMap<Uuid, Vec<(WorkTable, Decoded<WorkRow>)>> = BTreeMap::new();
-    for (key, row) in work_rows::by_id(tx, ids).await? {
-        if guards.table().is_none_or(|table| table == key.table) {
-            found.entry(key.message_id).or_default().push((key.table, row));
-        }
-    }
+    let mut found = by_id(tx, ids, guards).await?;
     let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !found.contains_key(id)).collect();
     let dead = if missing.is_empty() || !tx.capabilities().dead_letters() {
         BTreeMap::new()
@@ -127,7 +139,7 @@ pub async fn find(
                 let dead = dead.get(&id);
                 let message = match other.get(&id) {
                     None => not_found(id, guards.table(), dead, action),
-                    // In another table than the one that was named.
+                    // The row is in a different table than `--table` names.
                     Some(OtherId::Message { tables }) => {
                         let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();
                         let here = not_found(id, guards.table(), dead, action);
@@ -141,8 +153,8 @@ pub async fn find(
         .collect())
 }
 
-/// Why an id names no work row, and which command its dead letter is for.
-fn not_found(id: Uuid, table: Option<WorkTable>, dead: Option<&Named>, action: Action) -> String {
+/// Explains why an id names no work row. For a dead letter, suggests the right command.
+fn not_found(id: Uuid, table: Option<WorkTable>, dead: Option<&LetterMatches>, action: Action) -> String {
     let letters = || dead.into_iter().flat_map(|dead| &dead.found).map(|found| &found.letter);
     let open = letters().find(|letter| letter.recovered_at.is_none());
     let Some(latest) = open.or_else(|| letters().next()) else {
@@ -222,7 +234,7 @@ fn planned(
     }
 }
 
-/// Says of rows that somebody parked who did, when and why, for they are to run all the same.
+/// Warns about parked rows that are about to run, saying who parked them, when and why.
 pub async fn tell_parked(tx: &mut ReadTx<'_>, planned: &mut [Planned<WorkRow>]) -> Result<()> {
     let now = tx.now();
     let parked = rows(planned.iter()).filter(|row| !is_due(row.scheduled_for, now));
@@ -236,7 +248,7 @@ pub async fn tell_parked(tx: &mut ReadTx<'_>, planned: &mut [Planned<WorkRow>]) 
     Ok(())
 }
 
-/// What stands against letting the row run: it is an occurrence that must run at most once (facts §6.10).
+/// Objects to running an occurrence that must run at most once (facts §6.10).
 pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
     let schedule = row.at_most_once.as_ref()?;
     let message = format!(
@@ -245,8 +257,9 @@ pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
     Some(Objection::unless(BREAK_AT_MOST_ONCE, "at-most-once", message))
 }
 
-/// What stands against another schedule for a row that is to be coalesced: no claim takes it whatever its
-/// schedule, which is the coalesce worker's own (facts §1.1).
+/// Objects to rescheduling a row that waits to be coalesced.
+///
+/// Claims never take such a row, and its schedule belongs to the coalesce worker (facts §1.1).
 pub fn coalescing(row: &WorkRow) -> Option<Objection> {
     coalesces(row).map(|message| {
         Objection::new(
@@ -256,13 +269,14 @@ pub fn coalescing(row: &WorkRow) -> Option<Objection> {
     })
 }
 
-/// That a row waits for coalescing.
+/// A sentence that says that the row waits to be coalesced, if it does.
 pub fn coalesces(row: &WorkRow) -> Option<String> {
     let group = row.coalesce_group.as_ref()?;
     Some(format!("it waits on purpose to be grouped with others (group {group})"))
 }
 
-/// What stands against changing an inbox row of era D whose state row is missing (facts §1.3). `table`: as it was given.
+/// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is the value of
+/// `--table`.
 pub fn state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objection> {
     row.state_missing.then(|| {
         let retry = instead("retry", row.message_id, table);
@@ -272,31 +286,33 @@ pub fn state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objectio
     })
 }
 
-/// The command to give instead, as it stands in a sentence. `table`: as it was given.
+/// Formats a command to suggest in a sentence. `table` is the value of `--table`.
 pub fn instead(verb: &str, id: Uuid, table: Option<WorkTable>) -> String {
     command!("{verb} {id}{}", table_flag(table)).to_string()
 }
 
-/// Locks the rows of `planned`, table by table in the fixed order; one row is waited for, several are
-/// taken as they come.
-pub async fn lock(tx: &mut AuditedTx<'_>, planned: &[Planned<WorkRow>]) -> Result<BTreeSet<Uuid>> {
-    let wait = planned.len() == 1;
+/// Locks the rows table by table, in a fixed order. Waits for a single row, but skips locked rows if there are several.
+///
+/// Fills `lines` first, so that long queues are not read while the locks are held.
+pub async fn lock(tx: &mut AuditedTx<'_>, found: Vec<Planned<WorkRow>>, lines: &Lines) -> Result<Locks> {
+    lines.look(tx, &found).await?;
+    let wait = found.len() == 1;
     let mut locked = BTreeSet::new();
     for table in WorkTable::ALL {
         let ids: Vec<Uuid> =
-            rows(planned.iter()).filter(|row| row.table == table).map(|row| row.message_id).collect();
+            rows(found.iter()).filter(|row| row.table == table).map(|row| row.message_id).collect();
         locked.extend(work_rows::lock(tx, table, &ids, wait).await?);
     }
-    Ok(locked)
+    Ok(Locks::new(locked, found))
 }
 
-/// The rows that items are about.
 pub fn rows<'a>(planned: impl Iterator<Item = &'a Planned<WorkRow>>) -> impl Iterator<Item = &'a WorkRow> {
     planned.filter_map(|item| item.facts.as_ref())
 }
 
-/// Gives each row the schedule that `schedule` says, and a new time where `renewals` has it, clears its lease, and records
-/// it as it was. Rings whoever can claim a row at once.
+/// Reschedules the rows, clears their leases, applies `renewals` and records them as they were before.
+///
+/// Wakes the instances that can claim a row immediately.
 pub async fn reschedule(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &Planned<WorkRow>)],
@@ -328,9 +344,9 @@ pub async fn reschedule(
         let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, _)| *ordinal).collect();
         let ids: Vec<Uuid> = of_table.iter().map(|(_, row)| row.message_id).collect();
         work_rows::record_before(tx, table, &ordinals, &ids).await?;
-        let items: Vec<Given> = of_table
+        let items: Vec<AssignedValues> = of_table
             .iter()
-            .map(|(ordinal, row)| Given {
+            .map(|(ordinal, row)| AssignedValues {
                 ordinal: *ordinal,
                 message_id: row.message_id,
                 columns: given(row),
@@ -378,7 +394,7 @@ pub fn is_due(schedule: Option<Instant>, now: Instant) -> bool {
     schedule.is_none_or(|time| time <= now)
 }
 
-/// What was done, and who was woken.
+/// Appends to the effect who was woken.
 pub fn with_ring(effect: &str, rung: Option<&Rung>) -> String {
     match rung {
         Some(rung) => format!("{effect}; {}", rung.phrase()),
@@ -403,7 +419,7 @@ pub fn hard_to_claim(row: &WorkRow, capabilities: &Capabilities) -> Option<Strin
     }
 }
 
-/// The table, which an id that is in two of them needs.
+/// The `--table` flag for a suggested command. An id that is in two tables needs it.
 pub fn table_flag(table: Option<WorkTable>) -> String {
     table.map(|table| format!(" --table {}", table.name())).unwrap_or_default()
 }

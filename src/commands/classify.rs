@@ -1,4 +1,4 @@
-//! `whizbang classify`: what is to be done about an error, and by which rule.
+//! `whizbang classify`: what to do about an error, and which rule says so.
 
 use std::collections::BTreeSet;
 use std::io::Read;
@@ -8,12 +8,12 @@ use uuid::Uuid;
 
 use super::message::show::of_operation;
 use super::other_ids;
-use crate::commands::judgements::ATTEMPTS_USED_UP;
+use crate::commands::judgements::{ATTEMPTS_USED_UP, attempts_used_up_cell, rule_cell};
 use crate::commands::next_steps::{self, Step};
 use crate::context::Context;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::judgement::{Breaker, Case, Judge, Tried};
+use crate::domain::judgement::{Breaker, Case, Judge, Judgement, Limits, TriedRule};
 use crate::domain::printed::command;
 use crate::domain::tables::table_name;
 use crate::domain::tools::instant::Instant;
@@ -27,12 +27,12 @@ use crate::flags::named_value::NamedValue;
 use crate::store::ReadTx;
 use crate::store::service::judged::{Subject, deaths, note_guarantees};
 use crate::store::service::messages;
-use crate::view::{Cell, Column, Kind, Rows, Shape, Summary};
+use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
-/// Characters of an error text that are judged, here as in lists.
-const JUDGED: usize = 4_000;
-/// Bytes of standard input that are read at most.
-const MOST: u64 = 16 * 1024 * 1024;
+/// How many characters of an error text are judged. Lists use the same limit.
+const MAX_JUDGED_CHARS: usize = 4_000;
+/// The most bytes to read from standard input.
+const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
 
 #[derive(Args, Clone, Debug)]
 pub struct Classify {
@@ -43,7 +43,7 @@ pub struct Classify {
     #[arg(long)]
     stdin: bool,
     #[command(flatten)]
-    around: Around,
+    facts: ErrorFacts,
     /// Time after which the message is of no use
     #[arg(long, value_name = "TIME", help_heading = "What else is known")]
     deadline: Option<String>,
@@ -55,10 +55,10 @@ pub struct Classify {
     breaker_until: Option<String>,
 }
 
-// What is known around an error text on standard input; of a row the row says it.
+// Facts about an error text on standard input. For a stored message they come from its row.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "What else is known")]
-struct Around {
+struct ErrorFacts {
     /// Failure reason of the service, by name or number
     #[arg(long, value_name = "REASON", requires = "stdin", value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
     failure_reason: Option<FailureReason>,
@@ -84,14 +84,13 @@ enum BreakerState {
     Open,
 }
 
-/// A row of the report.
 struct Explained {
     place: Place,
-    cells: Vec<Cell>,
+    classification: Classification,
 }
 
 impl Place {
-    /// The commands that say what becomes of it.
+    /// Suggests the command that shows what happens to the message next.
     fn next(&self) -> Vec<Step> {
         let (service, step) = match self {
             Self::Row(service, _, id) => (service, ("why it does not move", command!("stream blocked {id}"))),
@@ -101,7 +100,7 @@ impl Place {
     }
 }
 
-/// What was judged.
+/// Identifies the work row or dead letter that was judged.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
     Row(String, &'static str, Uuid),
@@ -109,17 +108,12 @@ enum Place {
 }
 
 impl Classify {
-    /// Explains the verdict on each.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read, or when nothing given is an id; configuration (78) when the file that may have
-    /// rules of its own cannot be read; what the store runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.breaker_until.is_some() && self.breaker.is_some_and(|state| state != BreakerState::Open) {
             return Err(Error::usage("--breaker-until is for a breaker that is open"));
         }
         context.settings.judge.known("how errors are to be judged")?;
-        // Any clock does for finding out whether they are times at all.
+        // This only validates the syntax, so any clock will do.
         self.times(Instant::from_unix_micros(0))?;
         if self.stdin { self.of_stdin(context) } else { self.of_ids(context).await }
     }
@@ -141,20 +135,20 @@ impl Classify {
 
     fn of_stdin(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut bytes = Vec::new();
-        context.console.stdin().take(MOST).read_to_end(&mut bytes).map_err(|error| {
+        context.console.stdin().take(MAX_INPUT_BYTES).read_to_end(&mut bytes).map_err(|error| {
             Error::new(ExitStatus::Failed, "could not read standard input").because(error)
         })?;
         let text = String::from_utf8_lossy(&bytes);
-        let end = text.char_indices().nth(JUDGED).map_or(text.len(), |(end, _)| end);
+        let end = text.char_indices().nth(MAX_JUDGED_CHARS).map_or(text.len(), |(end, _)| end);
         let (deadline, breaker) = self.times(context.now())?;
         let case = Case {
-            message_type: self.around.message_type.as_deref(),
-            reason: self.around.failure_reason,
-            attempts: self.around.attempts,
-            before: self.around.seen_before.unwrap_or_default().into(),
+            message_type: self.facts.message_type.as_deref(),
+            reason: self.facts.failure_reason,
+            attempts: self.facts.attempts,
+            before: self.facts.seen_before.unwrap_or_default().into(),
             deadline,
             breaker,
-            // Somebody asks, so something has failed.
+            // The user is asking about an error, so assume that something has failed.
             dead: true,
             ..Case::of(Some(&text[..end]), context.now())
         };
@@ -165,9 +159,8 @@ impl Classify {
         if end < text.len() {
             context.console.note("only the first 4,000 characters are judged, as everywhere");
         }
-        let row = [Cell::None, Cell::None, Cell::None, Cell::None];
-        let cells = cells(row, context.settings.judge.shown(), &case, None);
-        context.emit(&KIND, vec![cells], &Summary::new())
+        let row = Classification::of(context.settings.judge.shown(), &case);
+        context.emit(&KIND, &[row], &Summary::new())
     }
 
     async fn of_ids(self, context: &mut Context<'_>) -> Result<ExitStatus> {
@@ -200,16 +193,19 @@ impl Classify {
             if steps.is_empty() {
                 steps = found.first().map(|row| row.place.next()).unwrap_or_default();
             }
-            rows.extend(found.into_iter().filter(|row| seen.insert(row.place.clone())).map(|row| row.cells));
+            rows.extend(
+                found.into_iter().filter(|row| seen.insert(row.place.clone())).map(|row| row.classification),
+            );
         }
-        let status = context.emit(&KIND, rows, &Summary::new())?;
+        let status = context.emit(&KIND, &rows, &Summary::new())?;
         unknown.iter().for_each(|warning| context.console.warn(warning));
         next_steps::tell(context.console, &steps);
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
 
-    /// The rows and dead letters of a message, or the one dead letter with that id, in each service; `None` where no
-    /// service knows it.
+    /// Judges a message's work rows and dead letters, or the one dead letter with this id, in each service.
+    ///
+    /// Returns `None` if no service knows the id.
     async fn explain(&self, context: &mut Context<'_>, id: Uuid) -> Result<Option<Vec<Explained>>> {
         let judge = std::sync::Arc::clone(context.settings.judge.shown());
         let found = context
@@ -262,112 +258,147 @@ impl Classify {
             let home = match &place {
                 Place::Row(service, ..) | Place::Letter(service, _) => service.clone(),
             };
-            let row = [home.into(), table_name(subject.table).into(), subject.message_id.into(), own.into()];
-            Explained { place, cells: cells(row, judge, &subject.case, arrivals) }
+            let classification = Classification {
+                service: Some(home),
+                table: Some(table_name(subject.table)),
+                message_id: Some(subject.message_id),
+                dead_letter_id: own,
+                arrivals,
+                ..Classification::of(judge, &subject.case)
+            };
+            Explained { place, classification }
         };
         Ok(places.into_iter().zip(subjects).map(explain).collect())
     }
 }
 
-fn cells(row: [Cell; 4], judge: &Judge, case: &Case<'_>, arrivals: Option<i32>) -> Vec<Cell> {
-    let judgement = judge.judge(case);
-    let limits = judge.limits_for(case.message_type);
-    let exceptions: Vec<String> = case.exceptions.iter().map(|kind| (*kind).to_owned()).collect();
-    let used_up = judgement.as_ref().map(|found| found.attempts_used_up);
-    let (verdict, rule, why) = match judgement {
-        Some(found) => (found.verdict.name().into(), found.rule.into(), found.why.into()),
-        None => (Cell::None, Cell::None, "nothing has failed as far as is known".into()),
-    };
-    let rules: Vec<Vec<Cell>> = judge.tried(case).into_iter().map(tried_cells).collect();
-    let breaker = match case.breaker {
-        None => Cell::None,
-        Some(Breaker::Closed) => "closed".into(),
-        Some(Breaker::HalfOpen) => "half-open".into(),
-        Some(Breaker::Open(_)) => "open".into(),
-    };
-    let [service, table, message_id, dead_letter_id] = row;
-    vec![
-        service,
-        verdict,
-        rule,
-        why,
-        table,
-        message_id,
-        dead_letter_id,
-        case.message_type.map(str::to_owned).into(),
-        case.reason.map(|reason| reason.to_string()).into(),
-        case.status.map(i32::from).into(),
-        if exceptions.is_empty() { Cell::None } else { exceptions.into() },
-        case.signature.map(|signature| signature.to_string()).into(),
-        case.error.map(first_line).map(str::to_owned).into(),
-        case.attempts.into(),
-        limits.attempts.into(),
-        used_up.into(),
-        case.seen().into(),
-        limits.same_error.into(),
-        limits.after_retries.name().into(),
-        arrivals.into(),
-        case.deadline.into(),
-        breaker,
-        if rules.is_empty() { Cell::None } else { Rows { columns: TRIED, rows: rules }.into() },
-    ]
+/// The verdict on one error, with the facts that it rests on.
+pub struct Classification {
+    service: Option<String>,
+    table: Option<String>,
+    message_id: Option<Uuid>,
+    dead_letter_id: Option<Uuid>,
+    arrivals: Option<i32>,
+    judgement: Option<Judgement>,
+    limits: Limits,
+    rules: Vec<TriedRule>,
+    message_type: Option<String>,
+    reason: Option<FailureReason>,
+    status: Option<u16>,
+    exceptions: Vec<String>,
+    signature: Option<String>,
+    error: Option<String>,
+    attempts: Option<i32>,
+    seen: Option<i64>,
+    deadline: Option<Instant>,
+    breaker: Option<Breaker>,
 }
 
-fn tried_cells(tried: Tried) -> Vec<Cell> {
-    let Tried { rule, configured, judgement, about } = tried;
-    let (verdict, about) = match judgement {
-        Some(found) => (Some(found.verdict.name()), found.why),
-        None => (None, about),
-    };
-    vec![rule.into(), configured.into(), verdict.into(), about.into()]
+impl Classification {
+    /// Judges a case. The fields that describe a stored message stay empty.
+    fn of(judge: &Judge, case: &Case<'_>) -> Self {
+        Self {
+            service: None,
+            table: None,
+            message_id: None,
+            dead_letter_id: None,
+            arrivals: None,
+            judgement: judge.judge(case),
+            limits: judge.limits_for(case.message_type),
+            rules: judge.tried(case),
+            message_type: case.message_type.map(str::to_owned),
+            reason: case.reason,
+            status: case.status,
+            exceptions: case.exceptions.iter().map(|kind| (*kind).to_owned()).collect(),
+            signature: case.signature.map(|signature| signature.to_string()),
+            error: case.error.map(first_line).map(str::to_owned),
+            attempts: case.attempts,
+            seen: case.seen(),
+            deadline: case.deadline,
+            breaker: case.breaker,
+        }
+    }
+
+    fn why(&self) -> &str {
+        match &self.judgement {
+            Some(judgement) => &judgement.why,
+            None => "nothing has failed as far as is known",
+        }
+    }
 }
 
-const TRIED: &[Column] = &[
-    Column::new("rule", "a rule, in the order in which they are tried, up to the one that decides"),
-    Column::new("configured", "whether it is one of the configuration"),
-    Column::new("verdict", "what it decided; null where it does not hold"),
+fn breaker_name(breaker: Breaker) -> &'static str {
+    match breaker {
+        Breaker::Closed => "closed",
+        Breaker::HalfOpen => "half-open",
+        Breaker::Open(_) => "open",
+    }
+}
+
+const TRIED: &[Field<TriedRule>] = &[
+    Column::new("rule", "a rule, in the order in which they are tried, up to the one that decides")
+        .shows(|tried| tried.rule.clone().into()),
+    Column::new("configured", "whether it is one of the configuration")
+        .shows(|tried| tried.configured.into()),
+    Column::new("verdict", "what it decided; null where it does not hold")
+        .shows(|tried| tried.judgement.as_ref().map(|judgement| judgement.verdict.name()).into()),
     Column::new(
         "about",
         "why it holds, or what it is about; of a rule of the configuration the condition that does not hold",
     )
-    .whole(),
+    .whole()
+    .shows(|tried| tried.judgement.as_ref().map_or(&tried.about, |judgement| &judgement.why).as_str().into()),
 ];
 
-/// The report of `classify`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<Classification> = Kind {
     name: "classification",
     version: 1,
     doc: "The verdict on one error: of a work row, a dead letter, or a text",
     columns: &[
-        Column::service(),
-        Column::new("verdict", "retry, compensate, quarantine, probe or page; null where nothing has failed"),
-        Column::new("rule", "the rule that decided"),
-        Column::new("why", "why it holds, in words"),
-        Column::new("table", "the work table of the row, or where the dead letter came from"),
-        Column::new("message_id", "the message (event_work_id of a perspective event)"),
-        Column::new("dead_letter_id", "the dead letter; null for a work row"),
-        Column::new("message_type", "message type; the perspective of a projection"),
-        Column::new("failure_reason", "the service's reason"),
-        Column::new("status", "the HTTP-like status in the error text"),
-        Column::new("exceptions", "the exception types in it, the innermost first"),
-        Column::new("signature", "its signature"),
-        Column::new("error", "its first line"),
-        Column::new("attempts", "how often it was tried; failures of a projection, where they are counted"),
-        Column::new("attempts_enough", "so many attempts at a transient error are enough"),
-        ATTEMPTS_USED_UP,
+        Column::service().shows(|row| row.service.clone().into()),
+        Column::new("verdict", "retry, compensate, quarantine, probe or page; null where nothing has failed")
+            .shows(|row| row.judgement.as_ref().map(|judgement| judgement.verdict.name()).into()),
+        Column::new("rule", "the rule that decided").shows(|row| rule_cell(row.judgement.as_ref())),
+        Column::new("why", "why it holds, in words").shows(|row| row.why().into()),
+        Column::new("table", "the work table of the row, or where the dead letter came from")
+            .shows(|row| row.table.clone().into()),
+        Column::new("message_id", "the message (event_work_id of a perspective event)")
+            .shows(|row| row.message_id.into()),
+        Column::new("dead_letter_id", "the dead letter; null for a work row")
+            .shows(|row| row.dead_letter_id.into()),
+        Column::new("message_type", "message type; the perspective of a projection")
+            .shows(|row| row.message_type.clone().into()),
+        Column::new("failure_reason", "the service's reason")
+            .shows(|row| row.reason.map(|reason| reason.to_string()).into()),
+        Column::new("status", "the HTTP-like status in the error text")
+            .shows(|row| row.status.map(i32::from).into()),
+        Column::new("exceptions", "the exception types in it, the innermost first")
+            .shows(|row| (!row.exceptions.is_empty()).then(|| row.exceptions.clone()).into()),
+        Column::new("signature", "its signature").shows(|row| row.signature.clone().into()),
+        Column::new("error", "its first line").shows(|row| row.error.clone().into()),
+        Column::new("attempts", "how often it was tried; failures of a projection, where they are counted")
+            .shows(|row| row.attempts.into()),
+        Column::new("attempts_enough", "so many attempts at a transient error are enough")
+            .shows(|row| row.limits.attempts.into()),
+        ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
         Column::new(
             "seen",
             "how often the message is counted as having failed with this error: the attempts of this row, which keeps only its last error, and those of the message's other dead letters from the same table that have the same signature, also of those that we replayed and the service has deleted since",
-        ),
-        Column::new("seen_is_poison", "so many times the same error are poison"),
-        Column::new("after_retries", "what follows when a transient error is past its deadline"),
+        ).shows(|row| row.seen.into()),
+        Column::new("seen_is_poison", "so many times the same error are poison")
+            .shows(|row| row.limits.same_error.into()),
+        Column::new("after_retries", "what follows when a transient error is past its deadline")
+            .shows(|row| row.limits.after_retries.name().into()),
         Column::new(
             "observation_count",
             "how often the message arrived, where the service counts it; a duplicate is no failure, so it decides nothing",
-        ),
-        Column::new("deadline", "when it is too late, where it was given").ahead(),
-        Column::new("breaker", "closed, half-open or open, where it was given"),
-        Column::nested("rules", "the rules that were tried", TRIED),
+        ).shows(|row| row.arrivals.into()),
+        Column::new("deadline", "when it is too late, where it was given").ahead()
+            .shows(|row| row.deadline.into()),
+        Column::new("breaker", "closed, half-open or open, where it was given")
+            .shows(|row| row.breaker.map(breaker_name).into()),
+        Column::nested("rules", "the rules that were tried", &TRIED)
+            .shows(|row| (!row.rules.is_empty()).then(|| Rows::of(TRIED, &row.rules)).into()),
     ],
     id: "message_id",
     shape: Shape::Record,

@@ -1,4 +1,4 @@
-//! What all histograms look like: a row a group, with its count, share, bar, oldest and newest.
+//! What all histograms share: one row per group, with its count, share, bar, oldest and newest.
 
 use clap::Args;
 use serde_json::json;
@@ -10,7 +10,7 @@ use crate::domain::histogram::{Group, Histogram};
 use crate::domain::printed::{Command, quote};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::view::{Cell, Column, Field, InService, Kind, Shape, Summary};
 
 // Flags of every histogram.
 #[derive(Args, Clone, Copy, Debug)]
@@ -21,28 +21,42 @@ pub struct GroupFlags {
     pub limit: u32,
 }
 
-/// The report of a histogram of `name`; `doc` says what one row is.
-pub const fn kind(name: &'static str, doc: &'static str) -> Kind {
+/// One row of a histogram.
+pub struct Bar {
+    group: Group,
+    /// The rows counted in the group's service.
+    total: i64,
+    /// The count of the largest group shown.
+    greatest: i64,
+}
+
+/// The report of a histogram. `doc` says what one row is.
+pub const fn kind(name: &'static str, doc: &'static str) -> Kind<InService<Bar>> {
     Kind { name, version: 1, doc, columns: COLUMNS, id: "group", shape: Shape::List, summary: SUMMARY }
 }
 
-const COLUMNS: &[Column] = &[
-    Column::service(),
-    Column::new("group", "what the rows of the group share, as text; null where they lack it"),
-    Column::new("count", "rows in the group").right(),
-    Column::new("share", "share of all rows of the service that were counted, between 0 and 1").right(),
-    Column::new("bar", "the count against the greatest one").drawn(),
-    Column::new("oldest", "time of the group's oldest row"),
-    Column::new("newest", "time of the group's newest row"),
+const COLUMNS: &[Field<InService<Bar>>] = &[
+    InService::SERVICE,
+    Column::new("group", "what the rows of the group share, as text; null where they lack it")
+        .shows(|bar| bar.group.key.clone().into()),
+    Column::new("count", "rows in the group").right().shows(|bar| bar.group.count.into()),
+    Column::new("share", "share of all rows of the service that were counted, between 0 and 1").right()
+        .shows(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
+    Column::new("bar", "the count against the greatest one").drawn()
+        .shows(|bar| Cell::Bar(ratio(bar.group.count, bar.greatest))),
+    Column::new("oldest", "time of the group's oldest row").shows(|bar| bar.group.oldest.into()),
+    Column::new("newest", "time of the group's newest row").shows(|bar| bar.group.newest.into()),
     Column::new(
         "example",
         "with by = signature: the first error's type and message, ids and numbers taken out",
-    ),
+    )
+        .shows(|bar| bar.group.example.clone().into()),
     Column::new(
         "needs_you",
         "of dead letters: how many wait for a person, for nobody has decided and the service does not put them back by itself",
     )
-    .right(),
+    .right()
+        .shows(|bar| bar.group.needs_you.into()),
 ];
 
 const SUMMARY: &[(&str, &str)] = &[
@@ -51,14 +65,12 @@ const SUMMARY: &[(&str, &str)] = &[
     ("total", "how many rows were counted in all groups"),
 ];
 
-/// Prints the histograms of the services, each with the schema it is of. `filter`: what was asked for. `list`: the command that
-/// lists the rows of a group, with the flag that takes its key, where one does.
+/// Prints one histogram per schema.
 ///
-/// # Errors
-/// Usage when `--columns` names an unknown one; output (74).
+/// `list` is the command that lists the rows of a group, and the flag that takes the group's key, if there is one.
 pub fn print(
     context: &mut Context<'_>,
-    kind: &'static Kind,
+    kind: &Kind<InService<Bar>>,
     by: &str,
     filter: &MessageFilter,
     histograms: Vec<(String, Histogram)>,
@@ -73,7 +85,7 @@ pub fn print(
     ]);
     let without_key =
         histograms.iter().flat_map(|(_, histogram)| &histogram.groups).find(|group| group.key.is_none());
-    let nobodys = without_key.filter(|_| by == "tenant").map(|group| group.count);
+    let without_tenant = without_key.filter(|_| by == "tenant").map(|group| group.count);
     let shown = || histograms.iter().flat_map(|(_, histogram)| &histogram.groups);
     let greatest = shown().map(|group| group.count).max().unwrap_or(0);
     let first = histograms.iter().find_map(|(service, histogram)| {
@@ -82,14 +94,17 @@ pub fn print(
     });
     let (shown_groups, shown_rows) =
         shown().fold((0, 0), |(groups, rows), group| (groups + 1, rows + group.count));
-    let rows = histograms
+    let rows: Vec<_> = histograms
         .into_iter()
         .flat_map(|(service, histogram)| {
             let total = histogram.total;
-            histogram.groups.into_iter().map(move |group| cells(&service, group, total, greatest))
+            histogram
+                .groups
+                .into_iter()
+                .map(move |group| InService::new(&service, Bar { group, total, greatest }))
         })
         .collect();
-    let status = context.emit(kind, rows, &summary)?;
+    let status = context.emit(kind, &rows, &summary)?;
     if shown_groups < groups {
         context.console.note(&format!(
             "{} more groups with {} rows are not shown; --limit shows more",
@@ -97,7 +112,7 @@ pub fn print(
             total - shown_rows
         ));
     }
-    if let Some(count) = nobodys {
+    if let Some(count) = without_tenant {
         context
             .console
             .note(&format!("- stands for {count} messages that name no tenant: whose they are is not known"));
@@ -105,9 +120,9 @@ pub fn print(
     if let Some(note) = filter.note_when_nothing_found().filter(|_| total == 0) {
         context.console.note(note);
     }
-    filter.local_times().iter().for_each(|told| context.console.note(told));
+    filter.local_times().iter().for_each(|note| context.console.note(note));
     if let ((list, Some(flag)), Some((service, key))) = (list, first) {
-        // A place of `--where` is followed by its value at once.
+        // `--where` takes its path and value as a single argument.
         let condition = match flag.strip_suffix('=').and_then(|flag| flag.split_once(' ')) {
             Some((flag, path)) => format!("{flag} {}", quote(&format!("{path}={key}"))),
             None => format!("{flag} {}", quote(&key)),
@@ -118,21 +133,7 @@ pub fn print(
     Ok(status)
 }
 
-fn cells(service: &str, group: Group, total: i64, greatest: i64) -> Vec<Cell> {
-    vec![
-        service.into(),
-        group.key.into(),
-        group.count.into(),
-        Cell::Share(ratio(group.count, total)),
-        Cell::Bar(ratio(group.count, greatest)),
-        group.oldest.into(),
-        group.newest.into(),
-        group.example.into(),
-        group.needs_you.into(),
-    ]
-}
-
-/// A share of one; counts are far below the 2^53 from which a float would lose some.
+/// A share between 0 and 1. Counts stay far below 2^53, where a float starts to lose precision.
 pub fn ratio(part: i64, whole: i64) -> f64 {
     if whole == 0 { 0.0 } else { part as f64 / whole as f64 }
 }

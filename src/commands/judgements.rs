@@ -1,4 +1,4 @@
-//! Verdicts in lists: worked out for the rows of a page, where somebody sees or asks for them.
+//! Verdicts in lists. They are worked out a page at a time, and only if a column or a filter needs them.
 
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::MessageFilter;
@@ -7,21 +7,18 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::service::judged::{Subject, judge};
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Cell, Column, Kind, Layout, WordAt};
+use crate::view::{Cell, Column, Lookup, WordAt};
 
-/// A row that was judged, or need not be.
+/// The result of judging a work row. The default stands for a row that was not judged.
 #[derive(Clone, Debug, Default)]
 pub struct Judged {
-    /// What was decided; `None` where nothing has failed.
+    /// `None` if nothing has failed.
     pub judgement: Option<Judgement>,
     /// Whether the same error came up so often that it is poison.
     pub repeats: bool,
 }
 
-/// Judges work rows, in their order. `wanted`: whether anybody sees or asks for it.
-///
-/// # Errors
-/// What the database runs into.
+/// Judges work rows, with one result for each in the same order. Nothing is queried unless `wanted`.
 pub async fn judged_rows(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
@@ -41,10 +38,7 @@ pub async fn judged_rows(
         .collect())
 }
 
-/// Judges dead letters, in their order; those that cannot be read are not judged.
-///
-/// # Errors
-/// What the database runs into.
+/// Judges dead letters, with one result for each in the same order. Unreadable ones get `None`.
 pub async fn judged_letters(
     tx: &mut ReadTx<'_>,
     filter: &MessageFilter,
@@ -60,40 +54,36 @@ pub async fn judged_letters(
     Ok(letters.iter().map(|letter| letter.as_read().and_then(|_| judgements.next().flatten())).collect())
 }
 
-/// The cells of [`VERDICT`] and [`RULE`].
-pub fn verdict_cells(judgement: Option<Judgement>) -> (Cell, Cell) {
+pub fn verdict_cell(judgement: Option<&Judgement>) -> Cell {
     match judgement {
-        Some(Judgement { verdict: Verdict::Retry, rule, attempts_used_up: true, .. }) => {
-            let word = WordAt { word: Verdict::Retry.name(), shown: "retry (attempts used up)", at: None };
-            (word.into(), rule.into())
+        Some(Judgement { verdict: Verdict::Retry, attempts_used_up: true, .. }) => {
+            WordAt { word: Verdict::Retry.name(), shown: "retry (attempts used up)", at: None }.into()
         }
-        Some(Judgement { verdict, rule, .. }) => (verdict.name().into(), rule.into()),
-        None => (Cell::None, Cell::None),
+        judgement => judgement.map(|judgement| judgement.verdict.name()).into(),
     }
 }
 
-/// Whether the layout shows what takes a judgement.
-///
-/// # Errors
-/// Usage when `--columns` names an unknown one.
-pub fn are_shown(layout: &Layout, kind: &Kind) -> Result<bool> {
-    let columns = [VERDICT, RULE, ATTEMPTS_USED_UP].map(|column| layout.shows(kind, column.key));
-    columns.into_iter().try_fold(false, |any, shown| Ok(any || shown?))
+pub fn rule_cell(judgement: Option<&Judgement>) -> Cell {
+    judgement.map(|judgement| judgement.rule.clone()).into()
 }
 
-/// The verdict on a row.
+pub fn attempts_used_up_cell(judgement: Option<&Judgement>) -> Cell {
+    judgement.map(|judgement| judgement.attempts_used_up).into()
+}
+
 pub const VERDICT: Column = Column::new(
     "verdict",
     "what is to be done about its error: retry, compensate, quarantine, probe or page; null where nothing has failed",
 )
-.wide();
+.wide().needs(Lookup::Verdict);
 
-/// Whether the attempts at it are used up, which turns no verdict.
+/// This is a column of its own because running out of attempts does not change the verdict.
 pub const ATTEMPTS_USED_UP: Column = Column::new(
     "attempts_used_up",
     "whether it was tried as often as is enough for a transient error; null where nothing has failed",
 )
-.wide();
+.wide()
+.needs(Lookup::Verdict);
 
-/// The rule behind it.
-pub const RULE: Column = Column::new("rule", "the rule that decided the verdict").wide();
+pub const RULE: Column =
+    Column::new("rule", "the rule that decided the verdict").wide().needs(Lookup::Verdict);

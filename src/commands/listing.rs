@@ -1,4 +1,6 @@
-//! Lists: pages by keyset, several services merged in order, no transaction open while writing.
+//! What all lists share: keyset paging, and merging the rows of several services in order.
+//!
+//! No transaction is open while rows are written.
 
 use clap::Args;
 
@@ -8,13 +10,14 @@ use crate::domain::tools::cursor::{Cursor, Position};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::store::service::capabilities::Capabilities;
-use crate::store::{ReadTx, Store, Unreadable};
+use crate::store::{Decoded, ReadTx, Store, Unreadable};
 use crate::ui::output_failure;
-use crate::view::{Cell, Column, Kind, Page, Summary};
+use crate::view::{Cell, Column, InService, Kind, Page, Shown, Summary};
 
-/// Most rows that one transaction fetches, so that memory does not grow with `--limit`.
+/// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
 const CHUNK: u64 = 500;
-/// The same, where most of them do not pass what the database cannot judge: they are judged while the transaction waits.
+/// The same limit for lists where [`List::keep`] drops most rows. It stays small because rows are judged while the
+/// transaction is open.
 const LARGEST_PORTION: u64 = 1_000;
 
 // Flags of every list.
@@ -25,7 +28,7 @@ pub struct PageFlags {
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u64))]
     pub limit: u64,
     /// Go on after this cursor, which the page before printed
-    // A cursor may begin with a time before 2000, which is a number with a sign.
+    // A cursor may begin with a time before 2000, which is a negative number.
     #[arg(long, value_name = "CURSOR", allow_hyphen_values = true)]
     pub after: Option<Cursor>,
     /// Exit with 12 if anything is found, for cron jobs and runbooks
@@ -34,108 +37,96 @@ pub struct PageFlags {
 }
 
 impl PageFlags {
-    /// The exit code of a list that shows so many rows.
+    /// The exit code of a list that showed `count` rows.
     pub fn status(&self, context: &Context<'_>, count: u64) -> ExitStatus {
         if self.fail_if_found && count > 0 { ExitStatus::Found } else { context.status_of_list(count) }
     }
 }
 
-/// Where a page begins in one service: after a row, or with the row of the same key that comes next
-/// because another service's row had it.
+/// Where a page begins in one service.
 #[derive(Clone, Debug)]
 pub struct After<K> {
     /// The key of the last row shown.
     pub key: K,
-    /// Whether a row with this very key is still to be shown.
+    /// Whether a row with exactly this key is still due, because the last row shown came from another service.
     pub inclusive: bool,
 }
 
 /// A list: how to fetch a page of it and how to show a row.
 pub trait List {
-    /// A row.
+    /// A row as it is fetched, which may be unreadable.
     type Row;
-    /// The place of a row in the order of the list; smaller comes first. Total: no two rows of a
-    /// service share one.
+    /// A row as the columns of the report read it.
+    type Line: 'static;
+    /// The position of a row in the list; smaller comes first. No two rows of a service have the same key.
     type Key: Position;
 
-    /// The kind of its report.
-    fn kind(&self) -> &'static Kind;
+    fn kind(&self) -> &'static Kind<InService<Self::Line>>;
 
-    /// The rows after `after`, `limit` at the most, in the order of the list.
+    /// Fetches at most `limit` rows after `after`, in the order of the list.
     #[allow(async_fn_in_trait, reason = "only ever called with static dispatch on one thread")]
     async fn page(
         &self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<Self::Key>>,
         limit: i64,
+        shown: &Shown,
     ) -> Result<Vec<Self::Row>>;
 
-    /// Whether it is about the services of the scope. One that is not is fetched once and may run where
-    /// there is no service at all.
+    /// Whether the list is read for each service in scope. Otherwise it is fetched once, and works without any service.
     fn needs_service(&self) -> bool {
         true
     }
 
-    /// Whether a place is of the order asked for; places of lists with several orders know theirs.
+    /// Whether a cursor belongs to the requested sort order. Only lists with several orders need this.
     fn in_order(&self, _place: &Self::Key) -> bool {
         true
     }
 
-    /// Whether a row passes what the database could not judge.
+    /// Applies the part of the filter that the database cannot evaluate.
     fn keep(&self, _row: &Self::Row) -> bool {
         true
     }
 
-    /// The place of a row.
     fn key(&self, row: &Self::Row) -> Self::Key;
 
-    /// The cells of a row, for the columns of the kind.
-    fn cells(&self, row: Self::Row, service: &str) -> Vec<Cell>;
+    fn line(&self, row: Self::Row) -> Decoded<Self::Line>;
 
-    /// Where its rows are kept: the service's schema, or one that several services share. Rows of a shared
-    /// place are shown once.
+    /// The schema that holds the rows. If several services share it, its rows are shown only once.
     fn home(&self, capabilities: &Capabilities) -> String {
         capabilities.service.clone()
     }
 
-    /// What is wrong with a row of which only the id could be read.
-    fn unreadable<'r>(&self, _row: &'r Self::Row) -> Option<&'r Unreadable> {
-        None
-    }
-
-    /// What is worth saying where there is no row at all, on standard error.
+    /// A note for standard error when the list is empty.
     fn note_when_empty(&self) -> Option<&'static str> {
         None
     }
 
-    /// Takes note of a row that is shown.
+    /// Called for each row that is shown.
     fn note_shown(&self, _row: &Self::Row) {}
 
-    /// What is known of such a row all the same, by column.
+    /// The cells that are known even if the row is unreadable, by column.
     fn known(&self, _row: &Self::Row) -> Vec<(&'static str, Cell)> {
         Vec::new()
     }
 
-    /// What is known of all rows, shown or not, for the fields of the kind's summary.
+    /// The summary of the report, which covers all rows, shown or not.
     fn summary(&self) -> Summary {
         Summary::new()
     }
 
-    /// What to run next, where this is the first row shown.
+    /// The commands to suggest, given the first row shown.
     fn next_steps(&self, _first: &Self::Row, _service: &str) -> Vec<Step> {
         Vec::new()
     }
 
-    /// What is worth saying about the rows shown, on standard error.
+    /// Notes for standard error, printed after the rows.
     fn notes(&self) -> Vec<String> {
         Vec::new()
     }
 }
 
-/// Fetches and prints a list.
-///
-/// # Errors
-/// Usage for a cursor of another list or order; what the store runs into; output (74).
+/// Fetches and prints a list. A cursor of another list or sort order is a usage error.
 pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags) -> Result<ExitStatus> {
     let mut after = flags.after.as_ref().map(Cursor::decode::<L::Key>).transpose().map_err(|error| {
         Error::usage(error.to_string()).hint("give the cursor that this same list printed")
@@ -145,15 +136,16 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
             .hint("give the same --sort as for the page that printed it"));
     }
     // The first page is fetched before the report begins, so that the server's clock is known.
+    let shown = context.console.layout().shown(list.kind())?;
     let mut portion = flags.limit.min(CHUNK);
-    let mut rows = fetch(&mut context.store, list, after.as_ref(), portion).await?;
+    let mut rows = fetch(&mut context.store, list, after.as_ref(), portion, &shown).await?;
     context.adopt_server_clock();
     let Context { console, store, .. } = context;
     let mut writer = console.report(list.kind())?;
     let (mut next, mut odd_rows, mut steps) = (None, Vec::new(), Vec::new());
     'pages: loop {
         let last_page = (rows.len() as u64) <= portion;
-        // Where most do not pass, each portion is larger: the server may have to look at all rows for each.
+        // When most rows are dropped, fetch larger portions: the server may have to scan all rows for each one.
         if rows.iter().filter(|(_, row)| list.keep(row)).count() <= rows.len() / 2 {
             portion = (portion * 8).min(LARGEST_PORTION);
         }
@@ -170,19 +162,20 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
                 steps = list.next_steps(&row, &service);
             }
             list.note_shown(&row);
-            let cells = match list.unreadable(&row) {
-                Some(odd) => {
+            let known = list.known(&row);
+            let written = match list.line(row) {
+                Decoded::Read(line) => writer.row(list.kind(), &InService::new(service, line)),
+                Decoded::Unreadable(odd) => {
                     odd_rows.push(odd.to_string());
-                    placeholder(list.kind(), odd, &service, list.known(&row))
+                    writer.cells(placeholder(list.kind(), &odd, &service, known))
                 }
-                None => list.cells(row, &service),
             };
-            writer.row(cells).map_err(output_failure)?;
+            written.map_err(output_failure)?;
         }
         if last_page {
             break;
         }
-        rows = fetch(store, list, after.as_ref(), portion).await?;
+        rows = fetch(store, list, after.as_ref(), portion, &shown).await?;
     }
     let page = Page { limit: flags.limit, count: writer.count(), next };
     writer.finish(Some(&page), &list.summary()).map_err(output_failure)?;
@@ -203,8 +196,8 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
 }
 
 /// The cells of a row that could not be read: its service, its id and what else is known.
-pub fn placeholder(
-    kind: &Kind,
+pub fn placeholder<R>(
+    kind: &Kind<R>,
     odd: &Unreadable,
     service: &str,
     mut known: Vec<(&'static str, Cell)>,
@@ -218,27 +211,28 @@ pub fn placeholder(
             None => Cell::None,
         },
     };
-    kind.columns.iter().map(&mut cell).collect()
+    kind.columns.iter().map(|field| cell(&field.column)).collect()
 }
 
-/// One page over all services of the scope, one row more than asked for when there are more.
+/// Fetches one page across all services in scope, with one extra row if more follow.
 async fn fetch<L: List>(
     store: &mut Store,
     list: &L,
     after: Option<&(L::Key, String)>,
     portion: u64,
+    shown: &Shown,
 ) -> Result<Vec<(String, L::Row)>> {
     let wanted = i64::try_from(portion + 1).unwrap_or(i64::MAX);
     if !list.needs_service() {
         let after = after.map(|(key, _)| After { key: key.clone(), inclusive: false });
-        let rows = store.read_bare(async |tx| list.page(tx, after.as_ref(), wanted).await).await?;
+        let rows = store.read_bare(async |tx| list.page(tx, after.as_ref(), wanted, shown).await).await?;
         return Ok(rows.into_iter().map(|row| (String::new(), row)).collect());
     }
     let pages = store
         .read_each(async |tx| {
             let service = list.home(tx.capabilities());
             let after = after.map(|(key, last)| After { key: key.clone(), inclusive: service > *last });
-            let rows = list.page(tx, after.as_ref(), wanted).await?;
+            let rows = list.page(tx, after.as_ref(), wanted, shown).await?;
             Ok(rows.into_iter().map(|row| (service.clone(), row)).collect::<Vec<_>>())
         })
         .await?;

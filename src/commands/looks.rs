@@ -1,6 +1,6 @@
-//! The record of who saw what messages say. Whatever lets a body out of the program says so here, before it does.
+//! Records who saw the contents of messages. Any code that outputs a body reports it here first.
 //!
-//! A look is never refused or held up for want of a record: what keeps it from being written is a warning.
+//! A look is never refused or delayed because it cannot be recorded. That only causes a warning.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use crate::flags::reason::ActionReason;
 use crate::settings::Settings;
 use crate::store::Request;
 
-// Why somebody looks; the ids keep it apart from the reason that every change has to have.
+// The argument ids keep these flags apart from the reason that every change requires.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
 pub struct LookFlags {
@@ -40,25 +40,25 @@ impl LookFlags {
     }
 }
 
-/// One line of plain text; nothing where it says nothing, as the `..` of a pasted command.
+/// The text as one plain line. `None` if it is empty or only dots, like the `..` in a pasted command.
 fn line(text: &str) -> Option<String> {
     let text = text.trim();
     (!text.chars().all(|letter| letter == '.')).then(|| escape_terminal(text).into_owned())
 }
 
-/// Messages that are about to be seen, by their service.
+/// The messages whose bodies are about to be shown, by service.
 #[derive(Debug, Default)]
-pub struct Seen(BTreeMap<String, (u64, BTreeSet<Uuid>)>);
+pub struct ViewedMessages(BTreeMap<String, (u64, BTreeSet<Uuid>)>);
 
-impl Seen {
-    /// Adds a message, with all ids by which somebody may ask who saw it.
+impl ViewedMessages {
+    /// Adds a message under every id that somebody might later use to ask who saw it.
     pub fn add(&mut self, service: &str, ids: impl IntoIterator<Item = Uuid>) {
         let (messages, known) = self.0.entry(service.to_owned()).or_default();
         *messages += 1;
         known.extend(ids);
     }
 
-    /// Records that they are seen: a look for each service.
+    /// Records one look for each service.
     pub async fn record(self, context: &mut Context<'_>, why: &ActionReason) {
         for (service, (messages, ids)) in self.0 {
             record(context, why, &service, json!({"ids": ids}), Some(messages)).await;
@@ -66,8 +66,9 @@ impl Seen {
     }
 }
 
-/// Records a look where the policy asks for it, and warns where that cannot be done. `selection`: what was asked for, as `ids` or as
-/// `filter`; `messages`: how many that are, where it is known.
+/// Records a look if the policy requires it, and warns if that fails.
+///
+/// `selection` is what was asked for, as `ids` or `filter`. `messages` is their number, if known.
 pub async fn record(
     context: &mut Context<'_>,
     why: &ActionReason,
@@ -81,7 +82,7 @@ pub async fn record(
         Err(error) => Err(error),
     };
     let Err(error) = recorded else { return };
-    // Where the policy cannot be asked, it is the one that it begins with: production alone.
+    // Without our schema the default policy applies, which records looks only in production.
     if error.status() == ExitStatus::Schema && !context.settings.is_production() {
         return;
     }
@@ -103,7 +104,7 @@ fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Resul
     })
 }
 
-/// How many messages a recorded look was at, in words.
+/// Says how many messages a recorded look covered.
 pub fn count(selection: &Value) -> String {
     match selection["messages"].as_u64() {
         Some(messages) => format!("{messages} seen"),
@@ -111,7 +112,7 @@ pub fn count(selection: &Value) -> String {
     }
 }
 
-/// Which messages a recorded look was at, in words.
+/// Says which messages a recorded look covered.
 pub fn told(selection: &Value) -> String {
     match selection["ids"].as_array() {
         Some(ids) => {

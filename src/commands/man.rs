@@ -21,10 +21,7 @@ pub struct Man {
 }
 
 impl Man {
-    /// Prints the page of a command or of the program, or writes the pages of all commands.
-    ///
-    /// # Errors
-    /// Usage when there is no such command; failed when a page cannot be written; output (74).
+    /// Prints one page, or writes all pages to `--dir`.
     pub fn run(&self, console: &mut Console, program: clap::Command) -> Result<ExitStatus> {
         let name = page_name(&program, &self.command);
         let pages = pages(program)?;
@@ -49,7 +46,7 @@ impl Man {
     }
 }
 
-/// The file of a command's page; a command may be named by an alias.
+/// The file name of a command's page, resolving aliases.
 fn page_name(program: &clap::Command, words: &[String]) -> Option<String> {
     let mut name = program.get_name().to_owned();
     let mut command = program;
@@ -60,19 +57,15 @@ fn page_name(program: &clap::Command, words: &[String]) -> Option<String> {
     Some(format!("{name}.1"))
 }
 
-/// A manual page.
 #[derive(Clone, Debug)]
 pub struct Page {
-    /// Its file, such as `whizbang-dlq-list.1`.
+    /// The file name, such as `whizbang-dlq-list.1`.
     pub name: String,
-    /// Its text, as roff.
+    /// The roff source.
     pub text: String,
 }
 
-/// The pages of all commands, by name.
-///
-/// # Errors
-/// A bug when one cannot be rendered.
+/// Renders the pages of all commands, sorted by name.
 pub fn pages(mut program: clap::Command) -> Result<Vec<Page>> {
     program.build();
     let mut pages = Vec::new();
@@ -85,7 +78,7 @@ pub fn pages(mut program: clap::Command) -> Result<Vec<Page>> {
     Ok(pages)
 }
 
-/// The pages of what is below a command, then its own.
+/// Renders the pages of a command's subcommands, then its own.
 fn render(command: &clap::Command, pages: &mut Vec<Page>) -> Result<()> {
     for below in command.get_subcommands().filter(|below| !below.is_hide_set()) {
         render(below, pages)?;

@@ -1,11 +1,11 @@
-//! `whizbang metrics`: where each service stands, as Prometheus reads it.
+//! `whizbang metrics`: the state of each service in Prometheus format.
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
 
-use super::check::How;
+use super::check::CheckOptions;
 use super::vitals::Vitals;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
@@ -40,45 +40,43 @@ pub struct Metrics {
     min_attempts: i32,
 }
 
-/// What was seen of one service.
-struct Seen {
+struct ServiceMetrics {
     vitals: Vitals,
-    /// Unrecovered dead letters by type, and all of them.
+    /// Unrecovered dead letters by type, and their total.
     types: Option<(Vec<(String, i64)>, i64)>,
     operations: Option<Vec<OperationCount>>,
-    /// How the last checks of the invariants went; empty where none is known.
+    /// The latest check of each invariant, where known.
     checks: Vec<LastCheck>,
 }
 
 impl Metrics {
-    /// Prints or writes the metrics of each service of the scope. What cannot be read is left out, named, and decides about the
-    /// exit code; a file then stays as it was.
+    /// Prints or writes the metrics of each service in scope.
     ///
-    /// # Errors
-    /// Usage for another format; what keeps it from seeing anything at all; output (74). A file is left as it was then.
+    /// Unreadable parts are omitted with a warning and determine the exit code. Any failure leaves the text file
+    /// unchanged.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if context.globals.output.format != Format::Table {
             return Err(Error::usage("metrics have a format of their own").hint("leave out `--output`"));
         }
-        // Whether it can be written is found out before the database is asked for anything.
+        // Make sure that the file is writable before querying the database.
         let file = self.textfile.as_deref().map(|path| Destination::create(path, true)).transpose()?;
         if self.textfile.as_ref().is_some_and(|path| path.extension().is_none_or(|end| end != "prom")) {
             context.console.warn("the textfile collector reads only files whose names end in .prom");
         }
         let mut services = Vec::new();
-        let how = How::of(context, self.min_attempts);
-        for vitals in Vitals::look(&mut context.store, &how).await? {
-            services.push(self.look(&mut context.store, vitals).await);
+        let options = CheckOptions::of(context, self.min_attempts);
+        for vitals in Vitals::fetch(&mut context.store, &options).await? {
+            services.push(self.fetch(&mut context.store, vitals).await);
         }
         // Two databases may each have a service of the same name.
         let database = context.settings.target.database.value.as_str();
         let mut exposition = Exposition::of(FAMILIES).labelled(&[("database", database)]);
-        services.iter().for_each(|seen| seen.expose(&mut exposition));
+        services.iter().for_each(|metrics| metrics.expose(&mut exposition));
         let text = exposition.text();
-        let status = Vitals::status(services.iter().map(|seen| &seen.vitals));
+        let status = Vitals::status(services.iter().map(|metrics| &metrics.vitals));
         match file {
             None => context.console.print(&text)?,
-            // Whoever reads the file sees by its age that something is wrong, and by missing numbers nothing.
+            // Keep the old file. Its age reveals the problem, whereas missing metrics would go unnoticed.
             Some(_) if status != ExitStatus::Ok => {}
             Some(mut file) => {
                 file.readable_by_all()?;
@@ -86,32 +84,32 @@ impl Metrics {
                 file.finish()?;
             }
         }
-        for error in services.iter().flat_map(|seen| &seen.vitals.troubles) {
+        for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
             context.console.warn(&format!("left out: {}", error.with_causes()));
         }
         Ok(status)
     }
 
-    /// What only metrics tell.
-    async fn look(&self, store: &mut Store, mut vitals: Vitals) -> Seen {
+    /// Fetches the data that only `metrics` reports.
+    async fn fetch(&self, store: &mut Store, mut vitals: Vitals) -> ServiceMetrics {
         let mut types = None;
         if vitals.dead_letters.is_some() {
             types = vitals.ask(store, async |tx| self.types(tx).await).await;
         }
         let operations = vitals.ask(store, async |tx| vitals::operations(tx).await).await.flatten();
         let checks = vitals.ask(store, async |tx| findings::last_checks(tx).await).await.unwrap_or_default();
-        Seen { vitals, types, operations, checks }
+        ServiceMetrics { vitals, types, operations, checks }
     }
 
     async fn types(&self, tx: &mut ReadTx<'_>) -> Result<(Vec<(String, i64)>, i64)> {
         let (mut named, mut total) = (Vec::new(), 0);
         let statuses = unrecovered(tx.capabilities().recovery());
         let filter = DeadLetterFilter { statuses, ..DeadLetterFilter::default() };
-        // A limit of 0 would leave nobody to tell the total.
+        // The total comes with each row, so at least one row is needed.
         let limit = Some(self.types.max(1));
         dead_letter_counts::count(tx, &filter, CountBy::Type, limit, |counted| {
             total = counted.total;
-            // One that is called as the others are counted is one of them.
+            // A type that is literally named "other" joins the catch-all label.
             let key = counted.key.filter(|key| key != OTHER);
             named.extend(key.map(|key| (key, counted.count)));
         })
@@ -121,7 +119,7 @@ impl Metrics {
     }
 }
 
-impl Seen {
+impl ServiceMetrics {
     fn expose(&self, out: &mut Exposition) {
         let vitals = &self.vitals;
         let service = ("service", vitals.service.as_str());
@@ -200,7 +198,7 @@ impl Seen {
                 out.add("whizbang_oldest_waiting_row_age_seconds", &labels, age);
             }
         }
-        // Of what could not be looked at in full there is no number.
+        // Omit counts that are incomplete.
         let survey = vitals.streams.as_ref().and_then(|streams| streams.surveys.get(&table));
         if let Some(survey) = survey.filter(|survey| !survey.partial) {
             if table != WorkTable::Inbox {
@@ -211,7 +209,7 @@ impl Seen {
     }
 }
 
-/// 0 where nothing waits; nothing where the time is none.
+/// The age in seconds: 0 if nothing waits, `None` if the time is -infinity.
 fn age(now: Instant, oldest: Option<Instant>) -> Option<f64> {
     match oldest {
         None => Some(0.0),
@@ -262,7 +260,7 @@ fn expose_operations(out: &mut Exposition, service: (&'static str, &str), operat
     }
 }
 
-/// The names of all metrics, for whoever writes of them.
+/// The names of all metrics, for checking texts that refer to them.
 pub fn names() -> impl Iterator<Item = &'static str> {
     FAMILIES.iter().map(|family| family.name)
 }
@@ -289,7 +287,7 @@ const STATES: [(WorkState, &str); 6] = [
     (WorkState::Coalescing, "coalescing"),
 ];
 
-/// What there is, in the order in which it is written.
+/// All metrics, in output order.
 static FAMILIES: &[Family] = &[
     Family::gauge("whizbang_collected_timestamp_seconds", "When this was read, by the clock of the server."),
     Family::gauge(

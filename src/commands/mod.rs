@@ -1,5 +1,7 @@
-//! The commands: a folder per noun, a file per verb; each file has the clap arguments, the kind of
-//! its report, and `run`.
+//! The commands, with a folder for each noun and a file for each verb.
+//!
+//! A file holds the clap arguments, the `Kind` of its report, and `run`. The rules of the commands that change
+//! something are in `changes::verbs`.
 
 pub mod audit;
 pub mod backlog;

@@ -1,13 +1,12 @@
-//! What somebody has to see to in a service, as the checks found it: the same list on the screen of `overview`, on that of
-//! `watch`, and in their machine formats.
+//! What needs attention in a service, according to the checks. `overview` and `watch` share this list in every format.
 
 use super::check::Finding;
 use crate::domain::check::State;
 use crate::domain::printed::Command;
 use crate::error::ExitStatus;
-use crate::view::{Cell, Column, Rows};
+use crate::view::{Column, Field, Rows};
 
-/// The checks in the order in which a person goes through what they found.
+/// The checks, most urgent first.
 const URGENCY: [&str; 13] = [
     "instances",
     "blocked-streams",
@@ -24,17 +23,13 @@ const URGENCY: [&str; 13] = [
     "backlog",
 ];
 
-/// Something to see to.
 pub(super) struct Need<'f> {
-    /// The check that found it.
     pub finding: &'f Finding,
-    /// In a few words.
     pub text: &'f str,
-    /// What to begin with.
     pub command: Command,
 }
 
-/// What somebody has to see to now, the most urgent first. What was acknowledged is not among it.
+/// Lists what needs attention and is not acknowledged, most urgent first.
 pub(super) fn needs(findings: &[Finding]) -> Vec<Need<'_>> {
     let mut needs: Vec<Need<'_>> = findings
         .iter()
@@ -49,13 +44,13 @@ pub(super) fn needs(findings: &[Finding]) -> Vec<Need<'_>> {
     needs
 }
 
-/// The checks that could not find out how things stand.
+/// The checks that could not determine their state.
 pub(super) fn unknown(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
     findings.iter().filter(|finding| finding.counts_as() == State::Unknown && !lacks_schema(finding))
 }
 
-/// The checks of what this database has not, so that there is nothing to find.
-pub(super) fn not_there(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
+/// The checks that do not apply because this database lacks their schema.
+pub(super) fn not_applicable(findings: &[Finding]) -> impl Iterator<Item = &Finding> {
     findings.iter().filter(|finding| lacks_schema(finding))
 }
 
@@ -63,25 +58,35 @@ fn lacks_schema(finding: &Finding) -> bool {
     finding.failed == Some(ExitStatus::Schema)
 }
 
-/// The needs, and what is not known, as rows of a report.
+/// The needs followed by the checks without a result, as nested rows.
 pub(super) fn rows(findings: &[Finding]) -> Rows {
-    let row = |finding: &Finding, text: &str, command: &Command| -> Vec<Cell> {
-        vec![finding.name.into(), finding.state.word().into(), text.into(), command.line().into()]
+    let row = |finding: &Finding, text: &str, command: Command| NeedRow {
+        check: finding.name,
+        state: finding.state,
+        text: text.to_owned(),
+        command,
     };
     let needs = needs(findings);
-    let unknown = unknown(findings).chain(not_there(findings)).filter(|finding| finding.need.is_none());
+    let unknown = unknown(findings).chain(not_applicable(findings)).filter(|finding| finding.need.is_none());
     let unknown = unknown.map(|finding| {
         let command = Command::new(&finding.command).of(finding.service.as_str());
-        row(finding, &finding.message, &command)
+        row(finding, &finding.message, command)
     });
-    let needs = needs.iter().map(|need| row(need.finding, need.text, &need.command));
-    Rows { columns: COLUMNS, rows: needs.chain(unknown).collect() }
+    let needs = needs.into_iter().map(|need| row(need.finding, need.text, need.command));
+    Rows::of(COLUMNS, needs.chain(unknown))
 }
 
-/// The columns of [`rows`].
-pub(super) const COLUMNS: &[Column] = &[
-    Column::new("check", "the check of `whizbang check` that found it"),
-    Column::new("state", "warning, critical, or unknown where it could not be found out"),
-    Column::new("text", "what is the matter"),
-    Column::new("command", "what to begin with"),
+pub(super) struct NeedRow {
+    check: &'static str,
+    state: State,
+    text: String,
+    command: Command,
+}
+
+pub(super) const COLUMNS: &[Field<NeedRow>] = &[
+    Column::new("check", "the check of `whizbang check` that found it").shows(|need| need.check.into()),
+    Column::new("state", "warning, critical, or unknown where it could not be found out")
+        .shows(|need| need.state.word().into()),
+    Column::new("text", "what is the matter").shows(|need| need.text.clone().into()),
+    Column::new("command", "what to begin with").shows(|need| need.command.line().into()),
 ];

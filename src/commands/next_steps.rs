@@ -1,12 +1,12 @@
-//! What to run next, below a report that a person reads: a line each, ready to be pasted.
+//! Suggested commands below a report, one per line and ready to paste.
 
 use crate::domain::printed::Command;
 use crate::ui::Console;
 
-/// A command with what it is for: `look closer`.
+/// A command with a label that says what it is for, such as `look closer`.
 pub type Step = (&'static str, Command);
 
-/// Prints the steps on standard error, where the report is a table.
+/// Prints the steps on standard error if the report is a table.
 pub fn tell(console: &mut Console, steps: &[Step]) {
     if !console.layout().is_for_people() {
         return;

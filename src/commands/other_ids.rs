@@ -1,4 +1,4 @@
-//! What to say of ids that are none of what a command takes.
+//! Explains ids of a kind that the command does not take.
 
 use std::collections::BTreeMap;
 
@@ -8,10 +8,7 @@ use crate::context::Context;
 use crate::error::Result;
 use crate::store::service::other_ids;
 
-/// What each of the ids is and which command takes it, as a sentence; without those of which nothing is known.
-///
-/// # Errors
-/// What the database runs into.
+/// For each id, a sentence that says what it is and which command takes it. Unknown ids are left out.
 pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, String>> {
     if ids.is_empty() {
         return Ok(BTreeMap::new());
@@ -29,15 +26,11 @@ pub async fn sentences(context: &mut Context<'_>, ids: &[Uuid]) -> Result<BTreeM
     Ok(sentences)
 }
 
-/// What the id is and which command takes it, or that nothing is known of it, as a sentence.
-///
-/// # Errors
-/// What the database runs into.
+/// Like [`sentences`] for one id, but an unknown id gets a sentence too.
 pub async fn instead(context: &mut Context<'_>, id: Uuid) -> Result<String> {
     Ok(sentences(context, &[id]).await?.remove(&id).unwrap_or_else(|| nothing_known(id)))
 }
 
-/// That an id leads nowhere, as a sentence.
 pub fn nothing_known(id: Uuid) -> String {
     format!("nothing is known of {id}: no row, dead letter, event or stream that an index finds has it")
 }

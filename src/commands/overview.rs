@@ -1,34 +1,33 @@
-//! `whizbang overview`, and `whizbang` alone: what somebody has to see to in a service, what goes on by itself, and where its
-//! messages are.
+//! `whizbang overview`, the default command: what needs attention, what resolves by itself, and where the messages are.
 
 mod outage;
 mod screen;
 
-pub(super) use outage::Transient;
+pub(super) use outage::TransientLetters;
 pub(super) use screen::screen;
 
 use clap::Args;
 use serde_json::json;
 
-use super::check::How;
+use super::check::CheckOptions;
 use super::needs;
 use super::stream::blocked::{SURVEY_FIELDS, survey_fields};
-use super::vitals::Vitals;
+use super::vitals::{DiagnosedLane, Vitals};
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::diagnosis::{Asked, Cause, Survey};
+use crate::domain::diagnosis::{Cause, Survey, SurveyScope};
 use crate::domain::tables::{WorkTable, table_name};
 use crate::domain::work_row::WorkState;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::store::service::dead_letter_totals::StatusCount;
-use crate::store::service::streams::Blocked;
-use crate::view::{Cell, Column, Kind, Rows, Shape, Summary};
+use crate::store::service::overview::WorkCounts;
+use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
-/// How many of the streams that wait are listed.
+/// How many blocked streams are listed.
 const WORST: usize = 5;
-/// How many are looked at one by one, so that the messages behind the stuck ones can be counted.
-const LOOKED_AT: i64 = 25;
+/// How many blocked streams are fetched, so that the followers of the stuck ones can be counted.
+const FETCHED_STREAMS: i64 = 25;
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Overview {
@@ -44,35 +43,31 @@ impl Default for Overview {
 }
 
 impl Overview {
-    /// Shows each service of the scope: on a screen of its own for people, as a report for programs and where columns are
-    /// asked for.
-    ///
-    /// # Errors
-    /// What keeps it from seeing anything at all; output (74).
+    /// Shows a screen for each service in scope, or a report for machine formats, `--wide` and `--columns`.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().visible(&KIND)?;
-        let how = How {
-            streams: LOOKED_AT,
+        context.console.layout().shown(&KIND)?;
+        let options = CheckOptions {
+            streams: FETCHED_STREAMS,
             followers: true,
             deaths_by_hour: true,
-            ..How::of(context, self.min_attempts)
+            ..CheckOptions::of(context, self.min_attempts)
         };
-        let mut services = Vitals::look(&mut context.store, &how).await?;
+        let mut services = Vitals::fetch(&mut context.store, &options).await?;
         context.adopt_server_clock();
         let status = Vitals::status(&services);
-        let mut around: Vec<String> = services
+        let mut notes: Vec<String> = services
             .iter()
-            .filter_map(|service| Some(service.around.as_ref()?.told(&service.service)))
+            .filter_map(|service| Some(service.circumstances.as_ref()?.told(&service.service)))
             .flatten()
             .collect();
         let layout = context.console.layout();
         if layout.is_for_people() && !layout.wide && layout.columns.is_none() {
             for service in &mut services {
-                service.transient = outage::left(context, service).await;
-                // What stands on the screen needs no note.
-                let shown = screen::hog(service).and(service.around.as_ref());
-                let shown = shown.and_then(|around| around.starved(Some(&service.service)));
-                around.retain(|told| Some(told) != shown.as_ref());
+                service.transient = outage::remaining_transient(context, service).await;
+                // Don't repeat in a note what the screen already says.
+                let shown = screen::hog(service).and(service.circumstances.as_ref());
+                let shown = shown.and_then(|circumstances| circumstances.starved(Some(&service.service)));
+                notes.retain(|note| Some(note) != shown.as_ref());
             }
             let layout = context.console.layout();
             let database = context.store.target().database.value.as_str();
@@ -80,14 +75,14 @@ impl Overview {
                 services.iter().map(|service| screen(service, database, layout)).collect();
             context.console.print_styled(&screens.join("\n"))?;
         } else {
-            report(context, services)?;
+            report(context, &services)?;
         }
-        around.iter().for_each(|told| context.console.note(told));
+        notes.iter().for_each(|note| context.console.note(note));
         Ok(status)
     }
 }
 
-fn report(context: &mut Context<'_>, services: Vec<Vitals>) -> Result<()> {
+fn report(context: &mut Context<'_>, services: &[Vitals]) -> Result<()> {
     let gaps: Vec<String> = services
         .iter()
         .filter_map(|service| service.streams.as_ref())
@@ -95,173 +90,164 @@ fn report(context: &mut Context<'_>, services: Vec<Vitals>) -> Result<()> {
         .collect();
     let survey: Survey = services.iter().filter_map(Vitals::survey).sum();
     let summary: Summary = survey_fields(&survey).chain([("not_searched".to_owned(), json!(gaps))]).collect();
-    context.emit(&KIND, services.into_iter().map(cells).collect(), &summary)?;
+    context.emit(&KIND, services, &summary)?;
     gaps.iter().for_each(|gap| context.console.note(gap));
     Ok(())
 }
 
-fn cells(service: Vitals) -> Vec<Cell> {
-    let (live, gone) = service.instances().unzip();
-    let around = service.around.as_ref();
-    let heartbeat =
-        around.and_then(|it| it.instances.iter().map(|instance| instance.last_heartbeat_at).max());
-    let survey = service.survey();
-    let anybody = around.is_some_and(|around| around.anybody());
-    let verdict = survey.map(|survey| survey.sentence(anybody, Asked::All));
-    let worst = service.lanes().iter().take(WORST).map(|lane| blocked_stream(lane, service.cause(lane)));
-    let worst = service.streams.is_some().then(|| Rows { columns: STREAMS, rows: worst.collect() });
-    let tables = service.states.is_some().then(|| {
-        let rows = WorkTable::ALL.into_iter().map(|table| work_table(&service, table)).collect();
-        Rows { columns: TABLES, rows }
-    });
-    let dead_letters = service.dead_letters.as_ref().map(|totals| Rows {
-        columns: DEAD_LETTERS,
-        rows: totals.by_status().into_iter().map(dead_letters).collect(),
-    });
-    vec![
-        service.service.clone().into(),
-        verdict.into(),
-        live.into(),
-        gone.into(),
-        heartbeat.into(),
-        survey.map(|survey| survey.blocked).into(),
-        survey.map(|survey| survey.stalled).into(),
-        needs::rows(&service.findings).into(),
-        tables.into(),
-        dead_letters.into(),
-        worst.into(),
-    ]
+fn verdict(service: &Vitals) -> Option<String> {
+    let anybody = service.circumstances.as_ref().is_some_and(|circumstances| circumstances.anybody());
+    Some(service.survey()?.sentence(anybody, SurveyScope::All))
 }
 
-fn work_table(service: &Vitals, table: WorkTable) -> Vec<Cell> {
-    let states = service.table(table).unwrap_or_default();
-    let survey = service.streams.as_ref().and_then(|streams| streams.surveys.get(&table));
-    let rows = |state: WorkState| Cell::from(service.rows(table, state));
-    // No era has a coalesce group or a blocking rule in every table; null says that there is none.
-    let coalescing = if table == WorkTable::Outbox { rows(WorkState::Coalescing) } else { Cell::None };
-    let blocked = survey.filter(|_| table != WorkTable::Inbox).map(|survey| survey.blocked);
-    vec![
-        table.name().into(),
-        rows(WorkState::Waiting),
-        rows(WorkState::Leased),
-        rows(WorkState::Retrying),
-        rows(WorkState::Scheduled),
-        rows(WorkState::Parked),
-        coalescing,
-        states.failed.into(),
-        service.poison(table).into(),
-        blocked.into(),
-        survey.map(|survey| survey.stalled).into(),
-        states.oldest.into(),
-        service.oldest_waiting(table).into(),
-    ]
+fn tables(service: &Vitals) -> Option<Rows> {
+    let row = |table: WorkTable| TableRow {
+        table,
+        counts: service.table(table),
+        survey: service.streams.as_ref().and_then(|streams| streams.surveys.get(&table)).copied(),
+    };
+    service.states.is_some().then(|| Rows::of(TABLES, WorkTable::ALL.map(row)))
 }
 
-fn dead_letters(count: StatusCount) -> Vec<Cell> {
-    vec![count.status.to_string().into(), count.count.into(), count.oldest.into(), count.newest.into()]
+fn dead_letters(service: &Vitals) -> Option<Rows> {
+    Some(Rows::of(DEAD_LETTERS, service.dead_letters.as_ref()?.by_status()))
 }
 
-/// Of a head that cannot be read its place is known all the same.
-fn blocked_stream(lane: &Blocked, cause: Option<Cause>) -> Vec<Cell> {
-    let (since, table, _, perspective, message_id) = lane.place.clone();
-    let scheduled_for = lane.head.as_read().and_then(|facts| facts.row.scheduled_for);
-    vec![
-        lane.stream_id().into(),
-        table_name(&table).into(),
-        Some(perspective).filter(|name| !name.is_empty()).into(),
-        cause.as_ref().map(Cause::name).into(),
-        cause.as_ref().map(Cause::stalls).into(),
-        since.into(),
-        scheduled_for.into(),
-        lane.followers.into(),
-        lane.oldest_follower_at.into(),
-        message_id.into(),
-    ]
+fn worst_streams(service: &Vitals) -> Option<Rows> {
+    service.streams.is_some().then(|| Rows::of(STREAMS, service.diagnosed_lanes().take(WORST)))
 }
 
-const TABLES: &[Column] = &[
-    Column::new("table", "outbox, inbox or perspective"),
-    Column::new("waiting", "unprocessed rows that nothing about themselves keeps from being claimed").right(),
-    Column::new("leased", "rows that an instance holds").right(),
-    Column::new("retrying", "failed rows that wait for their next try").right(),
-    Column::new("scheduled", "rows that never failed and wait for their time").right().spare(),
-    Column::new("parked", "rows that wait for ever").right(),
-    Column::new("coalescing", "outbox rows that wait for the coalesce worker; not stuck").right().spare(),
-    Column::new("failed", "rows of any state with the Failed bit").right(),
-    Column::new("poison", "rows of any state whose attempts reach --min-attempts").right(),
+struct TableRow {
+    table: WorkTable,
+    counts: Option<WorkCounts>,
+    survey: Option<Survey>,
+}
+
+impl TableRow {
+    fn count(&self, state: WorkState) -> Option<i64> {
+        Some(self.counts?.rows(state))
+    }
+}
+
+// No era has coalescing or blocking in every table. Null means that it does not apply.
+const TABLES: &[Field<TableRow>] = &[
+    Column::new("table", "outbox, inbox or perspective")
+        .shows(|row| row.table.name().into()),
+    Column::new("waiting", "unprocessed rows that nothing about themselves keeps from being claimed").right()
+        .shows(|row| row.count(WorkState::Waiting).into()),
+    Column::new("leased", "rows that an instance holds").right()
+        .shows(|row| row.count(WorkState::Leased).into()),
+    Column::new("retrying", "failed rows that wait for their next try").right()
+        .shows(|row| row.count(WorkState::Retrying).into()),
+    Column::new("scheduled", "rows that never failed and wait for their time").right().spare()
+        .shows(|row| row.count(WorkState::Scheduled).into()),
+    Column::new("parked", "rows that wait for ever").right()
+        .shows(|row| row.count(WorkState::Parked).into()),
+    Column::new("coalescing", "outbox rows that wait for the coalesce worker; not stuck").right().spare()
+        .shows(|row| row.count(WorkState::Coalescing).filter(|_| row.table == WorkTable::Outbox).into()),
+    Column::new("failed", "rows of any state with the Failed bit").right()
+        .shows(|row| row.counts.unwrap_or_default().failed.into()),
+    Column::new("poison", "rows of any state whose attempts reach --min-attempts").right()
+        .shows(|row| row.counts.map(|counts| counts.poison).into()),
     Column::new(
         "blocked",
         "heads of streams (one in each table and for each perspective) that block; null for the inbox, where nothing blocks",
     )
-    .right(),
-    Column::new("stalled", "heads of streams, whether or not they block, that never move by themselves").right(),
-    Column::new("oldest", "when the oldest unprocessed row was stored").spare(),
-    Column::new("oldest_waiting", "when the oldest waiting row was stored"),
+    .right()
+    .shows(|row| row.survey.filter(|_| row.table != WorkTable::Inbox).map(|survey| survey.blocked).into()),
+    Column::new("stalled", "heads of streams, whether or not they block, that never move by themselves").right()
+        .shows(|row| row.survey.map(|survey| survey.stalled).into()),
+    Column::new("oldest", "when the oldest unprocessed row was stored").spare()
+        .shows(|row| row.counts.and_then(|counts| counts.oldest).into()),
+    Column::new("oldest_waiting", "when the oldest waiting row was stored")
+        .shows(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
 ];
 
-const DEAD_LETTERS: &[Column] = &[
-    Column::new("status", "pending, recovering, held, recovered or given-up"),
-    Column::new("count", "dead letters").right(),
-    Column::new("oldest", "when the oldest died"),
-    Column::new("newest", "when the newest died"),
+const DEAD_LETTERS: &[Field<StatusCount>] = &[
+    Column::new("status", "pending, recovering, held, recovered or given-up")
+        .shows(|row| row.status.to_string().into()),
+    Column::new("count", "dead letters").right().shows(|row| row.count.into()),
+    Column::new("oldest", "when the oldest died").shows(|row| row.oldest.into()),
+    Column::new("newest", "when the newest died").shows(|row| row.newest.into()),
 ];
 
-const STREAMS: &[Column] = &[
-    Column::new("stream_id", "the stream; null for a row without one"),
-    Column::new("table", "whose rows wait: outbox, inbox or perspective"),
-    Column::new("perspective_name", "which perspective, for perspective events"),
-    Column::new("cause", "why the head does not move, as in stream-diagnosis"),
-    Column::new("stalled", "whether the head never moves by itself").spare(),
-    Column::new("since", "when the head was stored"),
+const STREAMS: &[Field<DiagnosedLane>] = &[
+    Column::new("stream_id", "the stream; null for a row without one")
+        .shows(|row| row.lane.stream_id().into()),
+    Column::new("table", "whose rows wait: outbox, inbox or perspective")
+        .shows(|row| table_name(&row.lane.place.1).into()),
+    Column::new("perspective_name", "which perspective, for perspective events")
+        .shows(|row| Some(row.lane.place.3.as_str()).filter(|name| !name.is_empty()).into()),
+    Column::new("cause", "why the head does not move, as in stream-diagnosis")
+        .shows(|row| row.cause.as_ref().map(Cause::name).into()),
+    Column::new("stalled", "whether the head never moves by itself")
+        .spare()
+        .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
+    Column::new("since", "when the head was stored").shows(|row| row.lane.place.0.into()),
     Column::new(
         "scheduled_for",
         "until when the head waits; infinity when parked, null when something else keeps it",
     )
     .ahead()
-    .spare(),
-    Column::new("followers", "unprocessed rows behind the head; null where it blocks none").right(),
-    Column::new("oldest_follower_at", "when the oldest of them was stored").spare(),
-    Column::new("message_id", "the head").spare(),
+    .spare()
+    .shows(|row| row.lane.head.as_read().and_then(|head| head.row.scheduled_for).into()),
+    Column::new("followers", "unprocessed rows behind the head; null where it blocks none")
+        .right()
+        .shows(|row| row.lane.followers.into()),
+    Column::new("oldest_follower_at", "when the oldest of them was stored")
+        .spare()
+        .shows(|row| row.lane.oldest_follower_at.into()),
+    Column::new("message_id", "the head").spare().shows(|row| row.lane.place.4.into()),
 ];
 
-/// The report of `overview`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<Vitals> = Kind {
     name: "overview",
     version: 1,
     doc: "Where one service stands",
     columns: &[
-        Column::service(),
+        Column::service()
+            .shows(|vitals| vitals.service.clone().into()),
         Column::new(
             "verdict",
             "how many heads of streams need somebody and how many go on by themselves, in one sentence",
-        ),
-        Column::new("instances_live", "instances that are alive, as the service itself judges"),
-        Column::new("instances_gone", "registered instances that are not"),
-        Column::new("last_heartbeat_at", "when an instance was last heard of"),
+        )
+        .shows(|vitals| verdict(vitals).into()),
+        Column::new("instances_live", "instances that are alive, as the service itself judges")
+            .shows(|vitals| vitals.instances().map(|(live, _)| live).into()),
+        Column::new("instances_gone", "registered instances that are not")
+            .shows(|vitals| vitals.instances().map(|(_, gone)| gone).into()),
+        Column::new("last_heartbeat_at", "when an instance was last heard of")
+            .shows(|vitals| vitals.last_heartbeat().into()),
         Column::new(
             "blocked_streams",
             "heads of streams (one in each table and for each perspective) that block; leases of live instances do not count",
-        ),
+        )
+        .shows(|vitals| vitals.survey().map(|survey| survey.blocked).into()),
         Column::new(
             "stalled_streams",
             "heads of streams, whether or not they block, that never move by themselves",
-        ),
+        )
+        .shows(|vitals| vitals.survey().map(|survey| survey.stalled).into()),
         Column::nested(
             "needs",
             "what somebody has to see to, the most urgent first, and what could not be found out",
-            needs::COLUMNS,
-        ),
-        Column::nested("tables", "the work tables; null where they could not be read", TABLES),
+            &needs::COLUMNS,
+        )
+        .shows(|vitals| needs::rows(&vitals.findings).into()),
+        Column::nested("tables", "the work tables; null where they could not be read", &TABLES)
+            .shows(|vitals| tables(vitals).into()),
         Column::nested(
             "dead_letters",
             "dead letters by status; null where the service keeps none",
-            DEAD_LETTERS,
-        ),
+            &DEAD_LETTERS,
+        )
+        .shows(|vitals| dead_letters(vitals).into()),
         Column::nested(
             "worst_streams",
             "the five streams of `stream blocked` whose head was stored first",
-            STREAMS,
-        ),
+            &STREAMS,
+        )
+        .shows(|vitals| worst_streams(vitals).into()),
     ],
     id: "service",
     shape: Shape::Record,

@@ -1,4 +1,4 @@
-//! Bodies, on request: redacted by the names of keys, or to the letter as they are stored.
+//! Shows message bodies on request, either redacted by key name or exactly as stored.
 
 use clap::Args;
 use serde_json::Value;
@@ -27,41 +27,34 @@ pub struct PayloadFlags {
 }
 
 /// How bodies are shown.
+#[derive(Clone)]
 pub struct Payload {
     raw: bool,
     redactor: Redactor,
 }
 
 impl PayloadFlags {
-    /// How to show bodies; `None` when they are not asked for and so not fetched.
-    ///
-    /// # Errors
-    /// Configuration (78) when they are to be redacted, and the file that says by which keys cannot be read.
+    /// How to show bodies. `None` if they were not asked for, and so are not fetched.
     pub fn wanted(&self, context: &Context<'_>) -> Result<Option<Payload>> {
         (self.payload || self.raw).then(|| Payload::new(context, self.raw)).transpose()
     }
 }
 
-/// What hides the values of the built-in keys and of those that the configuration adds.
+/// A redactor for the built-in keys and those that the configuration adds.
 ///
-/// # Errors
-/// Configuration (78) where the file that says by which keys cannot be read.
+/// Fails if the configuration file cannot be read, because the keys to hide are then unknown.
 pub fn redactor(settings: &Settings) -> Result<Redactor> {
     let more = &settings.redact_keys.known("which keys to redact")?.value;
     Ok(Redactor::new(DEFAULT_KEYS.into_iter().chain(more.iter().map(String::as_str))))
 }
 
 impl Payload {
-    /// Shows bodies redacted or, `raw`, as they are stored.
-    ///
-    /// # Errors
-    /// As [`PayloadFlags::wanted`].
     pub fn new(context: &Context<'_>, raw: bool) -> Result<Self> {
         let redactor = if raw { Redactor::default() } else { redactor(&context.settings)? };
         Ok(Self { raw, redactor })
     }
 
-    /// A document as it may be shown.
+    /// A copy of the document, redacted unless `--raw` was given.
     pub fn shown(&self, document: &Value) -> Value {
         let mut shown = document.clone();
         if !self.raw {
@@ -81,7 +74,7 @@ impl Payload {
                 self.redactor.redact(&mut value);
                 Cell::Json(value)
             }
-            // Nested deeper than the parser goes: keys cannot be told from values, so nothing is shown.
+            // The JSON is nested too deeply for the parser. Keys cannot be told from values, so nothing is shown.
             Err(_) => Cell::text("[redacted: nested too deep to tell what is sensitive; `--raw` shows it]"),
         }
     }

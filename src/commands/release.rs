@@ -1,29 +1,15 @@
 //! `whizbang release`: clears leases that nobody works under any more.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use clap::Args;
-use serde_json::{Value, json};
-use uuid::Uuid;
 
 use crate::changes::selection::Selection;
-use crate::changes::work::line::Lines;
-use crate::changes::work::retention::{self, Renewals, RetentionFlag};
-use crate::changes::work::{self, cap};
-use crate::changes::{Subject, Verb, done, moved};
+use crate::changes::verbs::release::Releasing;
+use crate::changes::work;
+use crate::changes::work::retention::RetentionFlag;
 use crate::context::Context;
-use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::{Action, Objection, Outcome, Planned};
-use crate::domain::tables::WorkTable;
-use crate::domain::tools::instant::Instant;
-use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFlags;
 use crate::flags::reason::ChangeFlags;
-use crate::store::service::writes::compared::{self, Given};
-use crate::store::service::writes::schedules;
-use crate::store::service::{ring, work_rows};
-use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Args, Clone, Debug)]
 pub struct Release {
@@ -38,163 +24,9 @@ pub struct Release {
 }
 
 impl Release {
-    /// Clears the leases.
-    ///
-    /// # Errors
-    /// What every change may run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.guards.only(self.selection.table());
-        let verb = Releasing {
-            lines: Lines::default(),
-            retention: self.retention,
-            renewals: Renewals::default(),
-            guards: self.guards,
-        };
+        let verb = Releasing::new(self.retention, self.guards);
         self.selection.run(context, &verb, &self.change).await
-    }
-}
-
-/// The verb that was planned with these parameters.
-pub fn releasing(parameters: &Value) -> impl Verb + use<> {
-    Releasing {
-        lines: Lines::default(),
-        retention: RetentionFlag::recorded(parameters),
-        renewals: Renewals::default(),
-        guards: work::Guards::recorded(parameters),
-    }
-}
-
-struct Releasing {
-    lines: Lines,
-    retention: RetentionFlag,
-    renewals: Renewals,
-    guards: work::Guards,
-}
-
-impl Verb for Releasing {
-    type Facts = WorkRow;
-
-    fn action(&self) -> Action {
-        Action::Release
-    }
-
-    fn begin(&self, table: Option<WorkTable>) {
-        self.guards.only(table);
-        self.lines.forget();
-    }
-
-    fn given(&self) -> Vec<&'static str> {
-        [self.guards.given(), self.retention.given()].concat()
-    }
-
-    fn parameters(&self) -> Value {
-        json!({"table": self.guards.table()})
-    }
-
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
-        let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
-        self.lines.look(tx, &planned).await?;
-        let retention = retention::of(tx, &planned).await?;
-        let now = tx.now();
-        for item in &mut planned {
-            let Some(row) = item.facts.as_ref() else { continue };
-            let Some(holder) = row.instance_id else {
-                item.objections.extend(work::state_missing(row, self.guards.table()));
-                item.objections.push(Objection::new("no-lease", "nobody holds a lease on it"));
-                continue;
-            };
-            let alive = item.objections.iter().any(|objection| objection.code == "leased");
-            let why = match row.lease_expiry {
-                _ if alive => "is alive".to_owned(),
-                Some(expiry) if expiry < now => format!("ran out {}", expiry.relative_to(now)),
-                _ => "is gone".to_owned(),
-            };
-            item.effect = format!("the lease of instance {holder}, which {why}, is cleared");
-            item.objections.extend(work::at_most_once(row));
-            item.warnings.extend(work::coalesces(row));
-            let later = row.scheduled_for.filter(|time| *time > now);
-            self.lines.expect(row, later.is_none());
-            if let Some(time) = later {
-                item.warnings.push(match time {
-                    Instant::Infinity => "it stays parked".to_owned(),
-                    time => format!("it still waits until {}", time.rfc3339()),
-                });
-            }
-            if cap::at_cap(row, DEFAULT_MAX_ATTEMPTS) {
-                item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
-            }
-            item.warnings.extend(work::hard_to_claim(row, tx.capabilities()));
-            let due = row.scheduled_for;
-            self.renewals.check(item, due, (retention, now), self.guards.table());
-        }
-        Ok(planned)
-    }
-
-    fn together(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
-        self.lines.warn_of_blockers(planned, given);
-    }
-
-    async fn subjects(
-        &self,
-        _tx: &mut ReadTx<'_>,
-        planned: &[Planned<WorkRow>],
-    ) -> Result<BTreeMap<Uuid, Subject>> {
-        Ok(work::subjects(planned))
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, planned: &[Planned<WorkRow>]) -> Result<BTreeSet<Uuid>> {
-        work::lock(tx, planned).await
-    }
-
-    async fn apply(
-        &self,
-        tx: &mut AuditedTx<'_>,
-        items: &[(i32, &Planned<WorkRow>)],
-    ) -> Result<Vec<Outcome>> {
-        let (mut changed, mut rung) = (BTreeSet::new(), BTreeMap::new());
-        let now = tx.now();
-        let given = |row: &WorkRow| {
-            let mut given = json!({"instance_id": null, "lease_expiry": null});
-            if self.renewals.has(row) {
-                given["received_at"] = json!(now);
-            }
-            given
-        };
-        for table in WorkTable::ALL {
-            let of_table: Vec<(i32, &WorkRow, Uuid)> = items
-                .iter()
-                .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
-                .filter_map(|(ordinal, row)| Some((ordinal, row, row.instance_id?)))
-                .filter(|(_, row, _)| row.table == table)
-                .collect();
-            if of_table.is_empty() {
-                continue;
-            }
-            let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, ..)| *ordinal).collect();
-            let ids: Vec<Uuid> = of_table.iter().map(|(_, row, _)| row.message_id).collect();
-            let streams: Vec<Option<Uuid>> = of_table.iter().map(|(_, row, _)| row.stream_id).collect();
-            work_rows::record_before(tx, table, &ordinals, &ids).await?;
-            let item = |&(ordinal, row, _): &(i32, &WorkRow, Uuid)| Given {
-                ordinal,
-                message_id: row.message_id,
-                columns: given(row),
-            };
-            let items: Vec<Given> = of_table.iter().map(item).collect();
-            let operation = tx.operation_id();
-            let release = async |tx: &mut AuditedTx<'_>| {
-                let released = schedules::release(tx, table, &ids).await?;
-                self.renewals.apply(tx, of_table.iter().map(|(_, row, _)| *row), &released).await?;
-                Ok(released)
-            };
-            changed.extend(compared::change_rows(tx, table, operation, items, release).await?);
-            rung.insert(table, ring::work(tx, table, &streams).await?);
-        }
-        let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
-            Some(row) if changed.contains(&row.message_id) => {
-                done(item, work::with_ring(&item.effect, rung.get(&row.table)), given(row))
-            }
-            _ => moved(item),
-        };
-        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
     }
 }

@@ -1,4 +1,4 @@
-//! Commands that do not run twice at once: one that goes on for long, or that cron starts, holds a lock of its name.
+//! Named locks that keep long-running commands and cron jobs from running twice at once.
 
 use clap::Args;
 
@@ -6,7 +6,6 @@ use crate::context::Context;
 use crate::error::{Error, Result};
 use crate::store::postgres::named_lock::{Attempt, NamedLock};
 
-// Flag of commands of which one run at a time is enough.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct AloneFlags {
     /// Exit with 0 rather than 6 where another run goes on
@@ -15,10 +14,9 @@ pub struct AloneFlags {
 }
 
 impl AloneFlags {
-    /// Takes the locks of these names; nothing where another run has one and that is well. What holds them has to be kept.
+    /// Takes the named locks on a second connection. They are released when the result is dropped.
     ///
-    /// # Errors
-    /// Conflict (6) where another run has one; unavailable (8) without a second connection.
+    /// If another run holds one, this fails with conflict (6), or returns `None` with `--skip-if-running`.
     pub async fn lock(self, context: &mut Context<'_>, names: &[String]) -> Result<Option<NamedLock>> {
         match context.store.try_lock(names).await? {
             Attempt::Held(lock) => Ok(Some(lock)),

@@ -1,36 +1,25 @@
-//! `whizbang undo` and `whizbang operation undo`: take back what an operation did, item by item, where the row is still as it
-//! left it.
-//!
-//! The record of each item says how: `before` is the row as it was, and `after` is all that the change left different. By `after` it is
-//! seen whether somebody has changed the row since, the only thing that stands against an undo. A new verb gets its place in
-//! `How::of`.
-
-mod plan;
-mod verb;
+//! `whizbang undo` and `whizbang operation undo`: take back what an operation did.
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 
-use self::verb::Undoing;
 use super::operation::show::find;
 use crate::changes::bulk::BulkFlags;
-use crate::changes::work::cap;
-use crate::changes::{self, Chosen, Verb};
+use crate::changes::verbs::undo::{Options, Undoing, check, items};
+use crate::changes::{self, Chosen};
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::change::Action;
 use crate::domain::printed::command;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeFlags;
-use crate::flags::recorded::was_given;
 use crate::store::ReadTx;
-use crate::store::record::bulk::{Members, Operation};
-use crate::store::record::undo::{Last, last_change, undone_by, unfinished};
+use crate::store::record::bulk::Members;
+use crate::store::record::undo::{LastChange, last_change, unfinished};
 
-// Arguments of `undo`; `operation undo` has the same, and has to be given the id.
+// Shared with `operation undo`, where the id is required.
 #[derive(Args, Clone, Debug)]
 pub struct Undo {
     /// The operation to take back [default: your last change that is not taken back yet]
@@ -43,16 +32,16 @@ pub struct Undo {
     #[arg(long, help_heading = "Guards", value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
     max_attempts: i32,
     #[command(flatten)]
-    needless: Needless,
+    obsolete: ObsoleteFlags,
     #[command(flatten)]
     bulk: BulkFlags,
     #[command(flatten)]
     change: ChangeFlags,
 }
 
-// Flags that scripts may give still: an undo leaves each row as it was, and nothing stands against that any more.
+// Accepted so that old scripts keep working. An undo restores each row as it was, which no longer needs an override.
 #[derive(Args, Clone, Copy, Debug)]
-struct Needless {
+struct ObsoleteFlags {
     /// Keep the count, as it is kept anyway
     #[arg(long, hide = true, conflicts_with = "reset_attempts")]
     keep_attempts: bool,
@@ -65,14 +54,9 @@ struct Needless {
 }
 
 impl Undo {
-    /// Takes it back.
-    ///
-    /// # Errors
-    /// Conflict (6) when there is no such operation, something of it is left to do, or it is itself an undo; what every
-    /// change may run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let Last { id, is_older } = match self.id {
-            Some(id) => Last { id, is_older: false },
+        let LastChange { id, is_older } = match self.id {
+            Some(id) => LastChange { id, is_older: false },
             None => find_last(context).await?,
         };
         let found = find(context, id).await?;
@@ -83,7 +67,7 @@ impl Undo {
                 command!("audit list")
             )),
         };
-        let (how, action) = check(id, &found).map_err(earlier)?;
+        let (method, action) = check(id, &found).map_err(earlier)?;
         let what = format!(
             "{action} of {done}, {when} by {actor}: {reason} (operation {id})",
             action = found.action,
@@ -107,24 +91,20 @@ impl Undo {
         }
         context.store.aim_at(&found.service)?;
         let (reset_attempts, max_attempts) = (self.reset_attempts, self.max_attempts);
-        let verb = Undoing::new(Options { operation: id, action, how, reset_attempts, max_attempts });
-        let members = Members::DoneBy { operation: id, by_message: how.by_message() };
+        let verb = Undoing::new(Options { operation: id, action, method, reset_attempts, max_attempts });
+        let members = Members::DoneBy { operation: id, by_message: method.by_message() };
         let chosen = Chosen::new(members, json!({"operation": id}));
         changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }
 }
 
-fn items(count: u64) -> String {
-    if count == 1 { "1 item".to_owned() } else { format!("{count} items") }
-}
-
-/// The last change of who runs this.
-async fn find_last(context: &mut Context<'_>) -> Result<Last> {
+/// Finds the current actor's last change.
+async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
     let actor = context.actor()?.name;
-    let look =
+    let read =
         async |tx: &mut ReadTx<'_>| Ok((last_change(tx, &actor).await?, unfinished(tx, &actor).await?));
-    let (last, unfinished) = context.store.read(look).await?;
-    // Ids of operations sort by time. That one which was begun is the last change says the refusal to take it back.
+    let (last, unfinished) = context.store.read(read).await?;
+    // Operation ids sort by time. If the unfinished operation is itself the last change, `check` reports that instead.
     if let Some(later) = unfinished.filter(|id| last.is_none_or(|last| last.id < *id)) {
         context.console.warn(&format!(
             "a later operation of yours is not done yet: {} goes on with it",
@@ -140,173 +120,4 @@ async fn find_last(context: &mut Context<'_>) -> Result<Last> {
             ),
         )
     })
-}
-
-/// How an operation is taken back, where it has ended and can be.
-fn check(id: Uuid, found: &Operation) -> Result<(How, Action)> {
-    if found.is_open() {
-        return Err(Error::new(
-            ExitStatus::Conflict,
-            format!(
-                "the {} has not ended yet: {} of {} are left to do",
-                found.action,
-                found.pending,
-                items(found.tally().matched())
-            ),
-        )
-        .hint(format!("{} goes on with it where it was interrupted", command!("operation resume {id}")))
-        .hint(format!(
-            "or end it with {}, and take back what it did with {}",
-            command!("operation cancel {id}"),
-            command!("undo {id}")
-        )));
-    }
-    let action = found.action().ok_or_else(|| {
-        Error::new(ExitStatus::Schema, format!("this program cannot take back '{}'", found.action))
-            .hint("use the version of the program that did it")
-    })?;
-    let how = How::of(action).ok_or_else(|| no_way_back(action, id, &found.parameters))?;
-    Ok((how, action))
-}
-
-/// The undo that was planned with these parameters.
-///
-/// # Errors
-/// Schema (7) when this program does not know what is to be taken back.
-pub fn undoing(parameters: &Value) -> Result<impl Verb + use<>> {
-    let unknown = || Error::schema("this program does not know what the plan is to take back");
-    let operation = undone_by(parameters).ok_or_else(unknown)?;
-    let named = |action: &Action| parameters["undoes"] == action.name();
-    let action = Action::ALL.iter().copied().find(named).ok_or_else(unknown)?;
-    let cap = parameters["max_attempts"].as_i64().and_then(|cap| i32::try_from(cap).ok());
-    Ok(Undoing::new(Options {
-        operation,
-        action,
-        how: How::of(action).ok_or_else(unknown)?,
-        reset_attempts: was_given(parameters, cap::RESET),
-        max_attempts: cap.unwrap_or(DEFAULT_MAX_ATTEMPTS),
-    }))
-}
-
-/// Why an operation has no undo, and what there is instead.
-fn no_way_back(action: Action, id: Uuid, parameters: &Value) -> Error {
-    let (why, instead) = match action {
-        Action::Purge => (
-            "what it deleted has a way back of its own",
-            format!("{} brings it back from the record", command!("dlq restore {id}")),
-        ),
-        Action::Restore => (
-            "it brought back what is finished, which a purge deletes",
-            format!("delete it again with {}", command!("dlq purge --older-than ..")),
-        ),
-        Action::Undo => (
-            "what it took back is done again by the command that did it first",
-            undone_by(parameters).map_or_else(
-                || format!("{} shows what was done", command!("audit list")),
-                |first| {
-                    let show = command!("audit show {first}");
-                    format!("{show} tells what was done first: run that command again")
-                },
-            ),
-        ),
-        Action::Compensate | Action::Complete | Action::Reconcile => (
-            "what it did is the service's own, and nothing here knows how that is taken back",
-            format!("{} tells what was done", command!("audit show {id}")),
-        ),
-        Action::Policy => (
-            "a rule holds until it is set anew",
-            format!(
-                "{} lists the rules, and {} changes them",
-                command!("policy show"),
-                command!("policy set replay --over 1000")
-            ),
-        ),
-        Action::Look => {
-            ("it changed nothing", format!("{} tells which messages were seen", command!("audit show {id}")))
-        }
-        Action::Prune => (
-            "the images are gone; the record of what was done to which message is not",
-            format!("{} tells what was done, by whom and why", command!("audit list")),
-        ),
-        _ => (
-            "schema whizbang_operator holds the record of all changes, this one too, and is only built on",
-            "restore a backup of the database where it has to go".to_owned(),
-        ),
-    };
-    let name = action.name();
-    Error::new(ExitStatus::Conflict, format!("'{name}' cannot be taken back: {why}")).hint(instead)
-}
-
-/// The way back of a kind of change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum How {
-    /// Work rows that stayed where they are get what they had.
-    Row,
-    /// Promoted rows go back into their table.
-    PutBack,
-    /// Replayed rows go out of their table.
-    TakeOut,
-    /// Messages that an edit made go out of their table, and the dead letters that they superseded get what they had.
-    Unsend,
-    /// Dead letters that stayed dead letters get what they had.
-    Letter,
-    /// Dead letters that an import brought go again.
-    Remove,
-}
-
-impl How {
-    fn of(action: Action) -> Option<Self> {
-        match action {
-            Action::Park | Action::Unpark | Action::Retry | Action::Release => Some(Self::Row),
-            Action::Promote => Some(Self::PutBack),
-            Action::Replay => Some(Self::TakeOut),
-            Action::Edit => Some(Self::Unsend),
-            Action::Hold
-            | Action::Unhold
-            | Action::GiveUp
-            | Action::RetryByService
-            | Action::Note
-            | Action::Sweep
-            | Action::ReleaseCohort => Some(Self::Letter),
-            Action::Import => Some(Self::Remove),
-            Action::Purge
-            | Action::Restore
-            | Action::Resolve
-            | Action::Compensate
-            | Action::Complete
-            | Action::Reconcile
-            | Action::Undo
-            | Action::Runbook
-            | Action::Acknowledge
-            | Action::Policy
-            | Action::Look
-            | Action::Prune
-            | Action::Migrate => None,
-        }
-    }
-
-    /// Whether the items of such a change are known by their message: their rows are, or were, work rows.
-    fn by_message(self) -> bool {
-        matches!(self, Self::Row | Self::PutBack)
-    }
-
-    /// Whether it changes, removes or makes a work row.
-    fn has_row(self) -> bool {
-        !matches!(self, Self::Letter | Self::Remove)
-    }
-
-    /// Whether a work row that the change put in goes out again.
-    fn takes_out(self) -> bool {
-        matches!(self, Self::TakeOut | Self::Unsend)
-    }
-}
-
-/// What is taken back, and with which flags.
-#[derive(Clone, Copy, Debug)]
-struct Options {
-    operation: Uuid,
-    action: Action,
-    how: How,
-    reset_attempts: bool,
-    max_attempts: i32,
 }

@@ -1,9 +1,10 @@
-//! What `overview`, `watch` and `metrics` say of a service. They look with the checks of `check`, so that none of the four
-//! says something else than the others; a part that cannot be read leaves the others standing.
+//! The state of a service as `overview`, `watch` and `metrics` report it.
+//!
+//! It comes from the checks of `check`, so all four commands agree. An unreadable part does not affect the others.
 
-use super::check::{Finding, How, Once, Round, everything};
+use super::check::{Cached, CheckOptions, Finding, Round, run_all_checks};
 use super::needs::unknown;
-use super::overview::Transient;
+use super::overview::TransientLetters;
 use crate::domain::diagnosis::{Cause, Circumstances, Survey, cause};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
@@ -11,74 +12,80 @@ use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::service::dead_letter_totals::DeadLetterTotals;
 use crate::store::service::overview::{States, WorkCounts};
-use crate::store::service::streams::{Blocked, Surveyed};
+use crate::store::service::streams::{Blocked, BlockedLanes};
 use crate::store::{Decoded, ReadTx, Store};
 
-/// One service as it stands.
-pub(super) struct Vitals {
-    /// The service.
+pub struct Vitals {
     pub service: String,
-    /// The server's clock as it was looked at.
+    /// The server's time when the checks began.
     pub now: Instant,
-    /// How each check stands.
     pub findings: Vec<Finding>,
-    /// The work rows by state.
     pub states: Option<States>,
-    /// The instances and what else surrounds all rows.
-    pub around: Option<Circumstances>,
-    /// The streams that wait or are stuck.
-    pub streams: Option<Surveyed>,
-    /// The dead letters; `None` also where the service keeps none.
+    pub circumstances: Option<Circumstances>,
+    pub streams: Option<BlockedLanes>,
+    /// `None` if they are unreadable or the service keeps none.
     pub dead_letters: Option<DeadLetterTotals>,
-    /// Those of them whose error is transient, where they were judged one by one.
-    pub transient: Option<Transient>,
-    /// What parts of these, and of what was asked besides, ran into.
-    pub troubles: Vec<Error>,
+    /// The dead letters with a transient error, if they were judged individually.
+    pub transient: Option<TransientLetters>,
+    /// The errors from parts that could not be read, including those of [`Self::ask`].
+    pub errors: Vec<Error>,
+}
+
+pub struct DiagnosedLane {
+    pub lane: Blocked,
+    /// `None` if the head cannot be read. The lane's place is known even then.
+    pub cause: Option<Cause>,
 }
 
 impl Vitals {
-    /// Looks at each service of the scope.
-    ///
-    /// # Errors
-    /// What keeps it from seeing anything at all.
-    pub async fn look(store: &mut Store, how: &How) -> Result<Vec<Self>> {
-        everything(store, how).await?.into_iter().map(Self::of).collect()
+    /// Reads each service in scope. Fails only if nothing at all can be read of a service.
+    pub async fn fetch(store: &mut Store, options: &CheckOptions) -> Result<Vec<Self>> {
+        run_all_checks(store, options).await?.into_iter().map(Self::of).collect()
     }
 
     fn of(round: Round) -> Result<Self> {
-        let sight = &round.sight;
-        let mut troubles = Vec::new();
-        let states = part(&sight.states, &mut troubles);
-        let mut around = part(&sight.around, &mut troubles);
-        let streams = part(&sight.streams, &mut troubles);
-        if let (Some(around), Some(streams)) = (&mut around, &streams) {
-            around.grouped.clone_from(&streams.grouped);
+        let cache = &round.cache;
+        let mut errors = Vec::new();
+        let states = part(&cache.states, &mut errors);
+        let mut circumstances = part(&cache.circumstances, &mut errors);
+        let streams = part(&cache.streams, &mut errors);
+        if let (Some(circumstances), Some(streams)) = (&mut circumstances, &streams) {
+            circumstances.grouped.clone_from(&streams.grouped);
         }
-        let dead_letters = match sight.dead_letters.get() {
-            // A service that keeps none misses nothing.
+        let dead_letters = match cache.dead_letters.get() {
+            // It is not an error for a service to keep no dead letters.
             Err(error) if error.status() == ExitStatus::Schema => None,
-            _ => part(&sight.dead_letters, &mut troubles),
+            _ => part(&cache.dead_letters, &mut errors),
         };
-        let nothing = states.is_none() && around.is_none() && dead_letters.is_none();
-        if nothing && !troubles.is_empty() {
-            return Err(troubles.swap_remove(0));
+        let nothing = states.is_none() && circumstances.is_none() && dead_letters.is_none();
+        if nothing && !errors.is_empty() {
+            return Err(errors.swap_remove(0));
         }
         let Round { service, now, findings, .. } = round;
-        let mut vitals =
-            Self { service, now, findings, states, around, streams, dead_letters, transient: None, troubles };
-        vitals.say_what_the_oldest_wait_for();
+        let mut vitals = Self {
+            service,
+            now,
+            findings,
+            states,
+            circumstances,
+            streams,
+            dead_letters,
+            transient: None,
+            errors,
+        };
+        vitals.explain_oldest_wait();
         Ok(vitals)
     }
 
-    /// The check sees how long they have waited, and not what for.
-    fn say_what_the_oldest_wait_for(&mut self) {
+    /// Adds the cause to the `oldest` finding, because that check only measures the wait.
+    fn explain_oldest_wait(&mut self) {
         let oldest =
             WorkTable::ALL.into_iter().filter_map(|table| Some((self.oldest_waiting(table)?, table)));
-        let (Some((since, table)), Some(around)) = (oldest.min(), &self.around) else { return };
+        let (Some((since, table)), Some(circumstances)) = (oldest.min(), &self.circumstances) else { return };
         let is_behind = |lane: &Blocked| {
             lane.place.1 == table.wh_name() && lane.oldest_follower_at.is_some_and(|first| first == since)
         };
-        let live = around.instances.iter().filter(|instance| instance.live).count();
+        let live = circumstances.instances.iter().filter(|instance| instance.live).count();
         let why = match live {
             0 => "no instance is alive".to_owned(),
             _ if self.lanes().iter().any(is_behind) => {
@@ -93,79 +100,81 @@ impl Vitals {
             .for_each(|need| need.text.push_str(&format!(": {why}")));
     }
 
-    /// Asks something more of this service; `None` where that cannot be read.
+    /// Runs another query on this service. On failure, records the error and returns `None`.
     pub async fn ask<T>(
         &mut self,
         store: &mut Store,
         question: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
     ) -> Option<T> {
         let answer = store.read_of(&self.service, question).await;
-        answer.map_err(|error| self.troubles.push(error)).ok()
+        answer.map_err(|error| self.errors.push(error)).ok()
     }
 
-    /// Whether all was seen that may need somebody, so that nothing found means nothing to do.
-    pub fn is_whole(&self) -> bool {
-        let seen = self.states.is_some() && self.around.is_some() && self.streams.is_some();
+    /// Whether everything was checked, so that no findings really means nothing to do.
+    pub fn is_complete(&self) -> bool {
+        let seen = self.states.is_some() && self.circumstances.is_some() && self.streams.is_some();
         seen && unknown(&self.findings).next().is_none()
     }
 
-    /// The rows of a table, by state; `None` where they could not be read.
+    /// A table's row counts by state, or `None` if they could not be read.
     pub fn table(&self, table: WorkTable) -> Option<WorkCounts> {
         self.states.as_ref()?.get(&table).copied()
     }
 
-    /// How many rows of a table are in a state.
     pub fn rows(&self, table: WorkTable, state: WorkState) -> Option<i64> {
         Some(self.table(table)?.rows(state))
     }
 
-    /// How many rows of a table fail again and again.
     pub fn poison(&self, table: WorkTable) -> Option<i64> {
         Some(self.table(table)?.poison)
     }
 
-    /// When the oldest row of a table was stored that could run.
+    /// When the table's oldest claimable row was stored.
     pub fn oldest_waiting(&self, table: WorkTable) -> Option<Instant> {
         self.table(table)?.oldest_waiting
     }
 
-    /// The streams of all tables that wait or are stuck.
+    /// The counts of blocked and stuck streams across all tables.
     pub fn survey(&self) -> Option<Survey> {
         Some(self.streams.as_ref()?.survey())
     }
 
-    /// Those of them whose head was stored first.
+    /// The blocked lanes with the oldest heads.
     pub fn lanes(&self) -> &[Blocked] {
         self.streams.as_ref().map_or(&[], |streams| &streams.lanes)
     }
 
     /// Why a head does not move; `None` where it cannot be read.
     pub fn cause(&self, lane: &Blocked) -> Option<Cause> {
-        match (&lane.head, &self.around) {
-            (Decoded::Read(head), Some(around)) => Some(cause(head, around)),
+        match (&lane.head, &self.circumstances) {
+            (Decoded::Read(head), Some(circumstances)) => Some(cause(head, circumstances)),
             _ => None,
         }
     }
 
-    /// Instances that are alive, and registered ones that are not.
+    pub fn diagnosed_lanes(&self) -> impl Iterator<Item = DiagnosedLane> {
+        self.lanes().iter().map(|lane| DiagnosedLane { lane: lane.clone(), cause: self.cause(lane) })
+    }
+
+    pub fn last_heartbeat(&self) -> Option<Instant> {
+        self.circumstances.as_ref()?.instances.iter().map(|instance| instance.last_heartbeat_at).max()
+    }
+
+    /// Counts the registered instances as `(live, gone)`.
     pub fn instances(&self) -> Option<(i64, i64)> {
-        let instances = &self.around.as_ref()?.instances;
+        let instances = &self.circumstances.as_ref()?.instances;
         let live = instances.iter().filter(|instance| instance.live).count();
         let count = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
         Some((count(live), count(instances.len() - live)))
     }
 
-    /// The exit code of a report on these services: that of what a part of it ran into.
+    /// The exit code of the first error in any of these services, or success.
     pub fn status<'v>(services: impl IntoIterator<Item = &'v Self>) -> ExitStatus {
-        services
-            .into_iter()
-            .flat_map(|service| &service.troubles)
-            .next()
-            .map_or(ExitStatus::Ok, Error::status)
+        services.into_iter().flat_map(|service| &service.errors).next().map_or(ExitStatus::Ok, Error::status)
     }
 }
 
-/// A part, if it was seen; else what it ran into is a trouble.
-fn part<T: Clone>(seen: &Once<T>, troubles: &mut Vec<Error>) -> Option<T> {
-    seen.get().cloned().map_err(|error| troubles.push(error)).ok()
+/// Returns a cached value, or adds its error to `errors`.
+fn part<T: Clone>(seen: &Cached<T>, errors: &mut Vec<Error>) -> Option<T> {
+    seen.get().cloned().map_err(|error| errors.push(error)).ok()
 }

@@ -1,6 +1,4 @@
-//! The incident: a database with a service in trouble, told by SQL files that run on the server.
-//!
-//! Knows the server, the migrations and SQL files. Nothing of it is for a real service: it writes without a record.
+//! Builds the demo incident from SQL files. Never use this on a real service, because it writes without a record.
 
 use std::time::Duration;
 
@@ -13,14 +11,13 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::record::migrate;
 use crate::store::service::whizbang_schema::Shape;
 
-/// Name of the database.
 pub const DATABASE: &str = "shop";
-/// Schema of the service, which is called the same.
+/// The name of both the service and its schema.
 pub const SCHEMA: &str = "orders";
-/// The role of the second person, who approves what one alone may not do.
+/// The role that gives second-person approvals.
 pub const APPROVER: &str = "hana";
 
-/// What happened, in order; one transaction, in which now() is one moment.
+/// These run in order in one transaction, so `now()` is constant.
 const STORY: [&str; 9] = [
     include_str!("sql/01_words.sql"),
     include_str!("sql/02_service.sql"),
@@ -33,27 +30,21 @@ const STORY: [&str; 9] = [
     include_str!("sql/09_checkout_messages.sql"),
 ];
 
-/// Renews the heartbeats, without end.
+/// Renews the heartbeats forever.
 const HEARTBEATS: &str = include_str!("sql/heartbeats.sql");
 
-/// Whom the tour is about.
+/// The ids that the tour uses.
 #[derive(Clone, Debug, FromRow)]
-pub struct Cast {
+pub struct TourIds {
     /// The outbox row that an operator parked.
     pub parked_message: Uuid,
-    /// Its stream.
     pub parked_stream: Uuid,
     /// The newest dead letter of the outbox.
     pub dead_letter: Uuid,
-    /// The newest operation.
     pub last_operation: Uuid,
 }
 
-/// Makes the incident, as of now. An earlier one stays until the new one is complete, then goes with all that was
-/// done to it.
-///
-/// # Errors
-/// Failed (1) when the server refuses a statement.
+/// Creates a fresh incident. An earlier one is replaced, with all its changes, only once the new one is complete.
 pub async fn create(server: &Server) -> Result<()> {
     let building = "shop_building";
     let mut maintenance = connect(server, "postgres").await?;
@@ -69,20 +60,18 @@ pub async fn create(server: &Server) -> Result<()> {
     }
     run(&mut connection, "COMMIT; ANALYZE").await?;
     connection.close().await.map_err(failure)?;
-    // What drops or renames a database waits for sessions that end for five seconds, too short on a busy machine.
+    // Dropping or renaming a database waits only five seconds for sessions to end, which is too short on a busy
+    // machine.
     let end_sessions = "SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE datname IN ('shop', 'shop_building')";
     run(&mut maintenance, end_sessions).await?;
     run(&mut maintenance, "DROP DATABASE IF EXISTS shop WITH (FORCE)").await?;
     run(&mut maintenance, "ALTER DATABASE shop_building RENAME TO shop").await
 }
 
-/// Has the server renew the heartbeats of the service's instances, else nobody would be alive half a minute from now.
+/// Keeps renewing the instances' heartbeats, which would otherwise expire in half a minute.
 ///
-/// A session does it that nobody waits for: a server looks for its client only when it has something to say, and this
-/// has not. It ends with the server or the database.
-///
-/// # Errors
-/// Failed (1) when the server refuses it.
+/// The loop runs in an abandoned session. It sends nothing, so the server never notices that the client is gone. It
+/// ends with the server or the database.
 pub async fn keep_alive(server: &Server) -> Result<()> {
     let mut watching = connect(server, DATABASE).await?;
     if beats(&mut watching).await? {
@@ -107,10 +96,7 @@ async fn beats(connection: &mut PgConnection) -> Result<bool> {
     sqlx::query_scalar(include_str!("sql/beats.sql")).fetch_one(connection).await.map_err(failure)
 }
 
-/// Whether a complete incident is there.
-///
-/// # Errors
-/// Failed (1) when the server does not answer.
+/// Whether a complete incident exists.
 pub async fn exists(server: &Server) -> Result<bool> {
     let mut maintenance = connect(server, "postgres").await?;
     sqlx::query_scalar("SELECT EXISTS (SELECT FROM pg_database WHERE datname = $1)")
@@ -120,11 +106,8 @@ pub async fn exists(server: &Server) -> Result<bool> {
         .map_err(failure)
 }
 
-/// Whom the tour is about, in an incident that nobody has touched.
-///
-/// # Errors
-/// Failed (1) when they are not there.
-pub async fn cast(server: &Server) -> Result<Cast> {
+/// Looks up the tour's ids. The incident must be untouched.
+pub async fn cast(server: &Server) -> Result<TourIds> {
     let mut connection = connect(server, DATABASE).await?;
     sqlx::query_as(include_str!("sql/cast.sql")).fetch_one(&mut connection).await.map_err(failure)
 }

@@ -1,6 +1,4 @@
-//! Gets PostgreSQL's server programs, and the pooler of the tests, with the system's own package manager.
-//!
-//! Knows package managers and how they are called. It prints nothing and asks nobody: whoever calls says whether a command may run.
+//! Installs PostgreSQL and PgBouncer with the system's package manager. The caller is responsible for getting consent.
 
 use std::env;
 use std::ffi::{OsStr, OsString};
@@ -13,10 +11,9 @@ use nix::unistd::Uid;
 
 use crate::error::{Error, ExitStatus, Result};
 
-/// Allows an installation beforehand, where it is `1`.
+/// Set this to `1` to allow installation without a prompt.
 pub const PERMISSION: &str = "WHIZBANG_INSTALL_POSTGRES";
 
-/// What can be installed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Package {
     /// PostgreSQL's server programs.
@@ -34,16 +31,15 @@ impl Package {
     }
 }
 
-/// A package manager: its program, what it is told, and what it calls the packages.
 struct Manager {
     program: &'static str,
-    /// Fetches the lists of packages, where that is a command of its own.
+    /// Arguments that update the package lists, if that is a separate step.
     refresh: &'static [&'static str],
     install: &'static [&'static str],
     server: &'static str,
-    /// Root alone can use it. Homebrew is the other way round: it refuses to run as root.
+    /// Whether it requires root. Homebrew refuses to run as root.
     as_root: bool,
-    /// What the packages do besides.
+    /// Side effects of installing the packages.
     besides: Option<&'static str>,
 }
 
@@ -82,14 +78,14 @@ const MANAGERS: [Manager; 4] = [
     },
 ];
 
-/// Commands that install something, in their order. Displayed as a shell takes them.
+/// A sequence of install commands, displayed in shell syntax.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Installation {
     commands: Vec<Vec<&'static str>>,
     path: OsString,
     /// This user cannot run them.
     needs_root: bool,
-    /// What else comes of it, as a sentence.
+    /// A sentence that describes the side effects.
     pub besides: Option<&'static str>,
 }
 
@@ -124,7 +120,7 @@ impl Installation {
                 let mut command = Command::new(program);
                 command.args(arguments).env("PATH", &self.path);
                 if !io::stdin().is_terminal() {
-                    // Nobody answers what a package asks.
+                    // Nobody is there to answer a package's prompts.
                     command.env("DEBIAN_FRONTEND", "noninteractive").stdin(Stdio::null());
                 }
                 command.stdout(io::stderr().as_fd().try_clone_to_owned()?).status()
@@ -145,10 +141,8 @@ impl fmt::Display for Installation {
     }
 }
 
-/// What `find` gives: at once, or after an installation of `packages` that `agree` allows. The first of them is what is missing.
-///
-/// # Errors
-/// [`ExitStatus::Unavailable`] where it is missing and stays so; what `find` and `agree` fail with.
+/// Returns the result of `find`, installing `packages` first if needed and if `agree` allows it. Errors name the first
+/// package as the missing one.
 pub fn ensure<T>(
     packages: &[Package],
     find: impl Fn() -> Result<Option<T>>,
@@ -200,7 +194,7 @@ mod tests {
 
     use super::*;
 
-    /// A folder of programs, each of which notes how it is called. `initdb` appears in it when something is installed.
+    /// A folder of fake programs that log their calls. Installing creates `initdb` in it.
     struct Machine(TempDir);
 
     impl Machine {
@@ -223,7 +217,7 @@ mod tests {
             fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
         }
 
-        /// Its programs and those that a script needs, but no package manager of the real machine.
+        /// Runs with a `PATH` that excludes the real package manager.
         fn ensure(&self, is_root: bool, agree: bool) -> Result<()> {
             let packages = [Package::Server];
             let installation = Installation::with(self.0.path().as_os_str(), is_root, &packages);
@@ -248,7 +242,7 @@ mod tests {
             let machine = Machine::with(&["sudo", manager]);
             machine.ensure(is_root, true).unwrap();
             assert_eq!(machine.called(), called);
-            // What is there is not installed again.
+            // A second call installs nothing.
             machine.ensure(is_root, true).unwrap();
             assert_eq!(machine.called(), called);
         }

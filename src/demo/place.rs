@@ -1,6 +1,4 @@
-//! Where the demo lives: the server's folder and the demo's own configuration.
-//!
-//! Knows the file system. The settings read the configuration; this writes it.
+//! The demo's files: the server folder, and the configuration that `settings` reads.
 
 use std::fs;
 use std::io::{ErrorKind, Write};
@@ -12,27 +10,23 @@ use super::server::{Account, Server};
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, demo_config_path};
 
-/// For root, whose own state other users cannot enter, but the server runs as another user.
+/// Used for root, because the server runs as another user who cannot enter root's state folder.
 const FOLDER_FOR_ROOT: &str = "/var/lib/whizbang/demo";
 
-/// What the incident's sagas are, and what must hold of them.
+/// The incident's sagas and invariants.
 const SAGAS: &str = include_str!("sagas.toml");
 
-/// The two places of the demo.
 #[derive(Clone, Debug)]
-pub struct Place {
+pub struct DemoPaths {
     /// The configuration with the profile `demo`.
     pub config: PathBuf,
-    /// Everything of the server.
+    /// The server's files.
     pub folder: PathBuf,
 }
 
-impl Place {
-    /// `WHIZBANG_DEMO_DIR` for both; else the state folder, with the server's files in `/var/lib` where the server's
-    /// user does not reach that.
-    ///
-    /// # Errors
-    /// Configuration without a home folder; unavailable (8) when nobody is there for root to run a server as.
+impl DemoPaths {
+    /// Uses `WHIZBANG_DEMO_DIR`, or else the state folder. The server's files go to `/var/lib` if its user cannot reach
+    /// the state folder.
     pub fn of(env: &Env) -> Result<Self> {
         let config = demo_config_path(env).ok_or_else(|| {
             Error::config("there is no home folder").hint("set WHIZBANG_DEMO_DIR to a folder")
@@ -44,10 +38,7 @@ impl Place {
         Ok(Self { config, folder })
     }
 
-    /// Writes the configuration, readable to us alone, in one step.
-    ///
-    /// # Errors
-    /// Failed (1) when the folder cannot be written.
+    /// Writes the configuration atomically, readable only by its owner.
     pub fn write_config(&self, server: &Server) -> Result<()> {
         let partial = self.config.with_extension("partial");
         let (url, approver) = (server.url(DATABASE), server.url_as(APPROVER, DATABASE));
@@ -69,18 +60,12 @@ impl Place {
             .map_err(|error| self.failure(error))
     }
 
-    /// Takes the configuration away, so that `--profile demo` says that the demo does not run.
-    ///
-    /// # Errors
-    /// Failed (1) when it is there and cannot be removed.
+    /// Removes the configuration, so that `--profile demo` reports that the demo is not running.
     pub fn remove_config(&self) -> Result<()> {
         absent_is_fine(fs::remove_file(&self.config)).map_err(|error| self.failure(error))
     }
 
-    /// Deletes what the server keeps, and nothing else that may be in the folder.
-    ///
-    /// # Errors
-    /// Failed (1) when it cannot.
+    /// Deletes the server's files, and leaves anything else in the folder.
     pub fn delete_data(&self) -> Result<()> {
         let files =
             ["server.log", "password", "start.lock"].map(|name| fs::remove_file(self.folder.join(name)));
@@ -89,7 +74,7 @@ impl Place {
             .chain([fs::remove_dir_all(self.folder.join("data"))])
             .try_for_each(absent_is_fine)
             .map_err(|error| self.failure(error))?;
-        // Not ours to delete while something else is in it.
+        // This fails, as intended, if the folder contains other files.
         let _ = fs::remove_dir(&self.folder);
         Ok(())
     }
@@ -111,7 +96,7 @@ mod tests {
     #[test]
     fn a_chosen_folder_holds_everything() {
         let env = Env::empty().with("WHIZBANG_DEMO_DIR", "/somewhere/demo");
-        let place = Place::of(&env).unwrap();
+        let place = DemoPaths::of(&env).unwrap();
         assert_eq!(place.folder, PathBuf::from("/somewhere/demo"));
         assert_eq!(place.config, PathBuf::from("/somewhere/demo/config.toml"));
     }
@@ -123,7 +108,7 @@ mod tests {
         fs::create_dir_all(folder.join("data/base")).unwrap();
         fs::write(folder.join("server.log"), "").unwrap();
         fs::write(folder.join("notes.txt"), "mine").unwrap();
-        let place = Place { config: folder.join("config.toml"), folder: folder.clone() };
+        let place = DemoPaths { config: folder.join("config.toml"), folder: folder.clone() };
         place.delete_data().unwrap();
         let left: Vec<_> = fs::read_dir(&folder).unwrap().map(|entry| entry.unwrap().file_name()).collect();
         assert_eq!(left, ["notes.txt"]);

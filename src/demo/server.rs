@@ -1,7 +1,6 @@
-//! A private PostgreSQL server from the system's binaries, in a folder of its own: initdb, start, stop, state.
+//! A private PostgreSQL server for the demo, the tests and the benchmarks.
 //!
-//! Used by the demo, the tests and the benchmarks. Knows nothing of Whizbang's tables, prints nothing. What it says
-//! about a running server comes from the server's own `postmaster.pid`, so that another process can attach to it.
+//! Its state is read from `postmaster.pid`, so that other processes can attach to it.
 
 mod account;
 mod binaries;
@@ -33,7 +32,6 @@ pub(super) const SUPERUSER: &str = "postgres";
 const SOCKET_PATH_LIMIT: usize = 100;
 const POLL: Duration = Duration::from_millis(15);
 
-/// Where the server listens.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Listen {
     /// On its Unix socket, which only the owner of the folder (and root) reaches.
@@ -42,12 +40,10 @@ pub enum Listen {
     SocketAndTcp(u16),
 }
 
-/// What to start.
 #[derive(Clone, Debug)]
 pub struct ServerSpec {
     /// Folder for everything: data, log, socket, password. Created where missing, mode 0700.
     pub folder: PathBuf,
-    /// Where to listen.
     pub listen: Listen,
     /// Server settings, as `-c name=value`.
     pub settings: Vec<(String, String)>,
@@ -55,7 +51,6 @@ pub struct ServerSpec {
     pub durable: bool,
 }
 
-/// State of the server of a folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Status {
     /// There is no data in the folder.
@@ -77,7 +72,7 @@ pub struct Server {
     port: u16,
     socket_dir: PathBuf,
     password: Option<String>,
-    /// Only where this process started it: a dead child is to be reaped.
+    /// Set if this process started the server and therefore has to reap it.
     child: Option<Child>,
 }
 
@@ -115,10 +110,7 @@ impl Server {
         Ok(Self::describe(folder, binaries, &file, Some(child)))
     }
 
-    /// The running server of `folder`, whoever started it.
-    ///
-    /// # Errors
-    /// [`ExitStatus::Unavailable`] when server programs are missing.
+    /// Attaches to the server running in `folder`, whoever started it.
     pub fn attach(folder: &Path) -> Result<Option<Self>> {
         let folder = std::path::absolute(folder).map_err(|error| folder_error(folder, error))?;
         match PidFile::read_live(&data_dir(&folder)) {
@@ -135,10 +127,7 @@ impl Server {
         Self { folder, binaries, pid, port, socket_dir, password, child }
     }
 
-    /// Stops it: fast shutdown, then after `patience` an immediate one.
-    ///
-    /// # Errors
-    /// [`ExitStatus::Forbidden`] when it belongs to another user, [`ExitStatus::Failed`] when it does not end.
+    /// Tries a fast shutdown, then an immediate one after `patience`. Fails if the server belongs to another user.
     pub fn stop(&mut self, patience: Duration) -> Result<()> {
         for (signal, limit) in [(Signal::SIGINT, patience), (Signal::SIGQUIT, Duration::from_secs(10))] {
             if self.has_ended() {
@@ -161,13 +150,11 @@ impl Server {
         Err(Error::new(ExitStatus::Failed, format!("the server (process {}) does not end", self.pid)))
     }
 
-    /// Ties the server to the returned value: it is stopped when that is dropped.
     #[must_use]
     pub fn stop_when_dropped(self) -> OwnedServer {
         OwnedServer(self)
     }
 
-    /// The folder that holds the Unix socket.
     pub fn socket_dir(&self) -> &Path {
         &self.socket_dir
     }
@@ -177,12 +164,11 @@ impl Server {
         self.port
     }
 
-    /// Process id of the server's first process.
+    /// The postmaster's process id.
     pub fn pid(&self) -> u32 {
         self.pid.as_raw().unsigned_abs()
     }
 
-    /// The server's log.
     pub fn log(&self) -> PathBuf {
         log_file(&self.folder)
     }
@@ -193,14 +179,14 @@ impl Server {
         self.url_as(SUPERUSER, database)
     }
 
-    /// As [`Server::url`], as another role, whose name has nothing to be escaped.
+    /// Like [`Server::url`], for another role. The role name is not escaped.
     pub fn url_as(&self, role: &str, database: &str) -> String {
         let socket = percent_encode(self.socket_dir.as_os_str().as_bytes());
         let database = percent_encode(database.as_bytes());
         format!("postgresql:///{database}?host={socket}&port={}&user={role}", self.port)
     }
 
-    /// Connection URL over loopback TCP, with the password, as the superuser; nothing where it does not listen there.
+    /// The superuser's loopback URL with its password, or `None` if TCP is off.
     pub fn tcp_url(&self, database: &str) -> Option<String> {
         let password = self.password.as_deref()?;
         let database = percent_encode(database.as_bytes());
@@ -212,8 +198,7 @@ impl Server {
         self.password.as_deref()
     }
 
-    /// Path of `psql` beside the server's programs (Debian has it there too, without its slower wrapper);
-    /// a bare `psql` where there is none.
+    /// Prefers the `psql` next to the server's programs, which avoids Debian's slower wrapper. Falls back to `PATH`.
     pub fn psql(&self) -> PathBuf {
         Some(self.binaries.program("psql"))
             .filter(|path| path.is_file())
@@ -242,12 +227,11 @@ impl Deref for OwnedServer {
 
 impl Drop for OwnedServer {
     fn drop(&mut self) {
-        // Nobody is left to tell; the log keeps what went wrong.
+        // `drop` cannot report errors, but the server's log has them.
         let _ = self.0.stop(Duration::from_secs(5));
     }
 }
 
-/// State of the server of `folder`.
 pub fn status(folder: &Path) -> Status {
     let data = data_dir(folder);
     match PidFile::read_live(&data) {

@@ -1,7 +1,6 @@
-//! A small worker for the demo: it does for a while what the instances of the service would do.
+//! Simulates the service's instances in the demo.
 //!
-//! The outage is over for it: what failed of the broker or of the time gets through, and what is wrong with a message itself
-//! fails again.
+//! The outage is over: messages that hit broker errors or timeouts now succeed, while bad messages fail again.
 
 use std::time::{Duration, Instant};
 
@@ -19,7 +18,6 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::service::whizbang_schema::Shape;
 
-/// What goes away by itself.
 const TRANSIENT: [FailureReason; 5] = [
     FailureReason::TRANSPORT_NOT_READY,
     FailureReason::TRANSPORT_EXCEPTION,
@@ -28,36 +26,33 @@ const TRANSIENT: [FailureReason; 5] = [
     FailureReason::THROTTLED,
 ];
 
-/// How many messages an instance takes at once. Those it has taken are finished before it ends.
-const AT_ONCE: i32 = 500;
+/// The batch size. An instance finishes its batch before it stops.
+const BATCH_SIZE: i32 = 500;
 
-/// How long to wait where there was nothing to do.
+/// How long to sleep when idle.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Longer than finishing what was taken ever takes.
+/// A generous limit for finishing the last batch.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// No statement waits long for a person who holds locks. What is taken and not finished is free again soon.
+/// Short timeouts and leases keep the worker from waiting on a user's locks or holding unfinished rows.
 const LIMITS: &str = "SET search_path = orders; SET lock_timeout = '1s'; SET statement_timeout = '5s'";
 const LEASE: Duration = Duration::from_secs(10);
 
-/// What became of the messages.
+/// Message counts by outcome.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// Those that were processed.
     pub processed: i64,
-    /// Of these, those that came back from the dead letters.
+    /// Processed messages that came back from the dead letters.
     pub replayed: i64,
-    /// Of these, those that had failed before.
+    /// Processed messages that had failed before.
     pub retried: i64,
-    /// Those that failed again.
     pub failed: i64,
-    /// Those that had failed too often, and went to the dead letters.
     pub dead_lettered: i64,
 }
 
 #[derive(FromRow)]
-struct Claimed {
+struct ClaimedRow {
     id: Uuid,
     failed_before: bool,
     replayed: bool,
@@ -65,7 +60,7 @@ struct Claimed {
     reason: Option<i32>,
 }
 
-impl Claimed {
+impl ClaimedRow {
     fn reason(&self) -> FailureReason {
         self.reason.map_or(FailureReason::UNKNOWN, FailureReason::from_i32)
     }
@@ -87,10 +82,8 @@ impl Until {
     }
 }
 
-/// Works as each instance that is registered, until then or until `interrupted` says so.
-///
-/// # Errors
-/// Failed (1) where the incident is not one of this version, or the server does not answer.
+/// Works as each registered instance until the time is up or `interrupted` returns true. Fails on an incident from
+/// another version.
 pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool) -> Result<Tally> {
     let mut tally = Tally::default();
     let begun = Instant::now();
@@ -131,7 +124,7 @@ async fn instances(server: &Server) -> Result<Vec<Worker>> {
     for instance in registered {
         let mut worker =
             Worker::new(connect(server).await?, instance, Shape::NEWEST, "orders-1.42.0+8c1f2e7");
-        (worker.lease, worker.most, worker.run_length) = (LEASE, AT_ONCE, AT_ONCE);
+        (worker.lease, worker.most, worker.run_length) = (LEASE, BATCH_SIZE, BATCH_SIZE);
         workers.push(worker);
     }
     Ok(workers)
@@ -146,7 +139,7 @@ async fn connect(server: &Server) -> Result<PgConnection> {
 
 /// Takes some messages of each table and finishes them.
 async fn round(worker: &mut Worker, ended: &impl Fn() -> bool, tally: &mut Tally) -> sqlx::Result<()> {
-    worker.recover_due(AT_ONCE).await?;
+    worker.recover_due(BATCH_SIZE).await?;
     for table in WorkTable::ALL {
         if ended() {
             break;
@@ -160,7 +153,7 @@ async fn round(worker: &mut Worker, ended: &impl Fn() -> bool, tally: &mut Tally
 }
 
 async fn finish(worker: &mut Worker, table: WorkTable, ids: &[Uuid], tally: &mut Tally) -> sqlx::Result<()> {
-    let claimed: Vec<Claimed> = sqlx::query_as(include_str!("sql/claimed.sql"))
+    let claimed: Vec<ClaimedRow> = sqlx::query_as(include_str!("sql/claimed.sql"))
         .bind(ids)
         .bind(table.wh_name())
         .fetch_all(worker.connection())
@@ -191,7 +184,7 @@ async fn finish(worker: &mut Worker, table: WorkTable, ids: &[Uuid], tally: &mut
     Ok(())
 }
 
-/// Whether somebody else works on the same rows: a lock or a statement took too long, or two waited for each other.
+/// Whether the error comes from contention: a lock timeout, a statement timeout or a deadlock.
 fn is_busy(error: &sqlx::Error) -> bool {
     let code = error.as_database_error().and_then(|error| error.code());
     code.is_some_and(|code| ["55P03", "57014", "40P01"].contains(&code.as_ref()))

@@ -1,6 +1,6 @@
-//! An instance of the service, as far as its functions show one: it claims, fails, completes, dead-letters and recovers.
+//! Simulates a service instance by calling its SQL functions, for the demo and the tests.
 //!
-//! The demo and the tests work with it. On a live service nothing may, for the functions charge attempts (facts §3.3).
+//! Never use this on a live service, because the functions consume attempts (facts §3.3).
 
 use std::time::Duration;
 
@@ -15,9 +15,8 @@ use crate::store::service::whizbang_schema::Shape;
 /// Claims after which an instance gives a row up (facts §3.3).
 const CAP: i32 = 10;
 
-/// Recovery as the service does it from era E on. The database puts outbox messages and projection items back. For the
-/// others C# reads the message: the handler is named after its type, and the type tells whether it is an event (here all
-/// are but those called `..Command`).
+/// The service's recovery from era E on. The database restores outbox messages and projection items. For the rest, C#
+/// derives the handler and the event flag from the message type. Here, every type except `..Command` is an event.
 const RECOVER_FROM_E_ON: &str = r#"
     SELECT CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN EXISTS (
         SELECT FROM store_inbox_messages(jsonb_build_array(jsonb_build_object(
@@ -46,38 +45,32 @@ pub struct Worker {
     pub lease: Duration,
     /// The build it stamps on dead letters.
     pub generation: String,
-    /// How many outbox rows of a stream it claims at once, from era D on; before that all that may run.
+    /// Outbox rows claimed per stream, from era D on. Earlier eras claim every runnable row.
     pub run_length: i32,
-    /// How many rows it claims at once; of the projections, how many streams.
+    /// The batch size in rows, or in streams for projections.
     pub most: i32,
 }
 
 impl Worker {
-    /// Works as `instance`, which is registered.
+    /// `instance` must already be registered.
     pub fn new(connection: PgConnection, instance: Uuid, shape: Shape, generation: &str) -> Self {
         let (lease, generation) = (Duration::from_secs(300), generation.to_owned());
         Self { connection, instance, shape, lease, generation, run_length: 1, most: i32::MAX }
     }
 
-    /// Its instance id.
     pub fn instance(&self) -> Uuid {
         self.instance
     }
 
-    /// Its connection.
     pub fn connection(&mut self) -> &mut PgConnection {
         &mut self.connection
     }
 
-    /// Ends it and gives its connection back.
     pub fn into_connection(self) -> PgConnection {
         self.connection
     }
 
-    /// Claims what it may have, in the order in which the function gives it.
-    ///
-    /// # Errors
-    /// What the database runs into, as for all that follows.
+    /// Claims available rows, in the order that the service's function returns them.
     pub async fn claim(&mut self, table: WorkTable) -> Result<Vec<Uuid>> {
         let (rank, live) = self.rank().await?;
         let sql = match table {
@@ -129,9 +122,6 @@ impl Worker {
     }
 
     /// Reports a failure: the Failed bit, the text, and a later try.
-    ///
-    /// # Errors
-    /// As [`claim`](Self::claim).
     pub async fn fail(&mut self, table: WorkTable, id: Uuid, reason: i32, error: &str) -> Result<()> {
         let sql = match table {
             WorkTable::Outbox => "SELECT process_outbox_failures($1, now())",
@@ -146,11 +136,9 @@ impl Worker {
         sqlx::query(sql).bind(report).execute(&mut self.connection).await.map(drop)
     }
 
-    /// Handles them: outside of debug mode the rows are deleted, and from era E on the dead letters settled that they came
-    /// back from. Gives those that this worker still held.
+    /// Completes rows and returns those that this worker still held.
     ///
-    /// # Errors
-    /// As [`claim`](Self::claim).
+    /// Outside debug mode the rows are deleted. From era E on, the dead letters that they came from are settled too.
     pub async fn complete(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
         let sql = match (table, self.shape >= Shape::E) {
             (WorkTable::Outbox, true) => {
@@ -186,10 +174,7 @@ impl Worker {
         sqlx::query_scalar(sql).bind(ids).bind(self.instance).fetch_all(&mut self.connection).await
     }
 
-    /// Moves it to the dead letters, as at the cap. Nothing where the row is gone.
-    ///
-    /// # Errors
-    /// As [`claim`](Self::claim).
+    /// Moves a row to the dead letters, as if it had reached the cap. Returns `None` if the row is gone.
     pub async fn dead_letter(
         &mut self,
         table: WorkTable,
@@ -207,11 +192,8 @@ impl Worker {
             .await
     }
 
-    /// Those that are given up before they run. The outbox gives up at the cap, the others past it; projections count
-    /// failures where the column exists.
-    ///
-    /// # Errors
-    /// As [`claim`](Self::claim).
+    /// Finds the rows to give up without running them. The outbox gives up at the cap, other tables past it.
+    /// Projections count failures if that column exists.
     pub async fn past_cap(&mut self, table: WorkTable, ids: &[Uuid]) -> Result<Vec<Uuid>> {
         let sql = match (table, self.shape >= Shape::D) {
             (WorkTable::Outbox, _) => {
@@ -233,10 +215,7 @@ impl Worker {
         sqlx::query_scalar(sql).bind(ids).bind(CAP).fetch_all(&mut self.connection).await
     }
 
-    /// The service's own recovery of what is due: each dead letter with whether its message came back.
-    ///
-    /// # Errors
-    /// As [`claim`](Self::claim).
+    /// Runs the service's recovery. Returns each due dead letter and whether its message was restored.
     pub async fn recover_due(&mut self, limit: i32) -> Result<Vec<(Uuid, bool)>> {
         let sql = if self.shape >= Shape::E { RECOVER_FROM_E_ON } else { "SELECT recover_dead_letter($1)" };
         let due: Vec<Uuid> =

@@ -3,7 +3,7 @@
 /// What a change needs before it may run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Approval {
-    /// Nothing more: `--yes`, or nothing would be changed anyway.
+    /// `--yes` was given, or nothing would change.
     Given,
     /// An answer at the prompt.
     Ask,
@@ -11,8 +11,9 @@ pub enum Approval {
     Missing,
 }
 
-/// What a change needs. `yes` is the flag, `interactive` says that a person can answer, and `ready` counts the items
-/// that would be changed. That nobody can answer is never taken for approval.
+/// Decides which approval a change needs. `ready` counts the items that would change.
+///
+/// Having nobody to ask never counts as approval.
 pub fn needed(yes: bool, interactive: bool, ready: usize) -> Approval {
     match (yes, interactive) {
         (true, _) => Approval::Given,

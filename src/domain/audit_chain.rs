@@ -4,38 +4,29 @@
 
 use sha2::{Digest, Sha256};
 
-/// The hash of this text stands in for that of the record before the first one.
+/// The hash of this text is the previous hash of the first record.
 const GENESIS: &[u8] = b"whizbang operator audit";
 
-/// A record of the chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link<'a> {
-    /// Its number; the first is 1.
+    /// Starts at 1.
     pub sequence: i64,
-    /// What it says, byte by byte.
+    /// The exact text that was hashed.
     pub body: &'a str,
-    /// The hash of the record before it.
     pub previous_hash: &'a [u8],
-    /// Its own hash.
     pub hash: &'a [u8],
 }
 
-/// What is wrong with a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Break {
-    /// Records are missing.
     #[error("the record is missing")]
     Missing,
-    /// It does not follow the record before it.
     #[error("it does not continue the record before it")]
     PreviousHash,
-    /// Its hash is not that of its body.
     #[error("its hash is not the hash of its body: one of the two was changed")]
     Hash,
-    /// Its body is not JSON.
     #[error("its body is not JSON")]
     Body,
-    /// The last record is not the one that the head of the chain names.
     #[error("the head of the chain names another end: records were cut off, added or replaced")]
     Head,
 }
@@ -53,7 +44,7 @@ impl Break {
     }
 }
 
-/// A chain, as far as it has been checked.
+/// The verified part of a chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Chain {
     sequence: i64,
@@ -67,20 +58,17 @@ impl Default for Chain {
 }
 
 impl Chain {
-    /// Goes on after record `sequence`, which has this hash.
+    /// Resumes verification after record `sequence`, which has this hash.
     pub fn after(sequence: i64, hash: &[u8]) -> Self {
         Self { sequence, hash: hash.to_vec() }
     }
 
-    /// The last record that was followed; 0 before the first.
+    /// The last verified record, or 0 before the first.
     pub fn sequence(&self) -> i64 {
         self.sequence
     }
 
-    /// Follows one more record.
-    ///
-    /// # Errors
-    /// The number of the first broken record and what is wrong with it.
+    /// Verifies the next record. The error has the number of the first broken record.
     pub fn follow(&mut self, link: &Link<'_>) -> Result<(), (i64, Break)> {
         if link.sequence != self.sequence + 1 {
             return Err((self.sequence + 1, Break::Missing));
@@ -104,10 +92,7 @@ impl Chain {
         Ok(())
     }
 
-    /// Compares the end with what the head of the chain says.
-    ///
-    /// # Errors
-    /// The first record that is missing or too many.
+    /// Compares the last record with the chain's head. The error names the first missing or extra record.
     pub fn finish(&self, head_sequence: i64, head_hash: &[u8]) -> Result<(), (i64, Break)> {
         match head_sequence {
             head if head > self.sequence => Err((self.sequence + 1, Break::Missing)),
@@ -149,14 +134,14 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_chain_is_whole() {
+    fn an_empty_chain_is_valid() {
         assert_eq!(follow(&[], (0, &Sha256::digest(GENESIS))), Ok(()));
         assert_eq!(follow(&[], (3, &[0])), Err((1, Break::Missing)));
     }
 
     proptest! {
         #[test]
-        fn what_was_chained_is_whole(bodies in bodies()) {
+        fn an_untouched_chain_is_valid(bodies in bodies()) {
             let records = chain(&bodies);
             let end = records.last().unwrap();
             prop_assert_eq!(follow(&records, (end.0, &end.3)), Ok(()));
@@ -180,7 +165,7 @@ mod tests {
         }
 
         #[test]
-        fn a_record_chained_anew_breaks_the_next_or_the_head(bodies in bodies(), at: prop::sample::Index) {
+        fn a_rehashed_record_breaks_the_next_or_the_head(bodies in bodies(), at: prop::sample::Index) {
             let mut records = chain(&bodies);
             let end = records.last().unwrap().clone();
             let at = at.index(records.len());

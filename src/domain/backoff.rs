@@ -9,7 +9,6 @@ use super::tables::WorkTable;
 use super::tools::duration::exact;
 use super::tools::instant::Instant;
 
-/// The first delay.
 const BASE_SECONDS: u64 = 30;
 /// The delay grows to at most this many times the first.
 const MAX_FACTOR: u64 = 10;
@@ -28,18 +27,14 @@ pub fn delay(attempts: i32) -> Duration {
 /// Why a row waits until its `scheduled_for`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Wait {
-    /// It does not wait.
     Due,
-    /// For ever.
     Parked,
-    /// The back-off rule explains it.
     BackOff {
-        /// What the rule gives for this counter.
         delay: Duration,
-        /// When it failed, if the rule set the time.
+        /// The time of the failure, assuming that the back-off set the schedule.
         failed_at: Instant,
     },
-    /// Later than the rule would set it, or it never failed: scheduled by the application or an operator.
+    /// Scheduled by the application or an operator: the row never failed, or waits longer than a back-off would.
     Planned,
 }
 
@@ -58,7 +53,7 @@ pub fn explain(attempts: i32, failed: bool, scheduled_for: Option<Instant>, now:
 }
 
 impl Wait {
-    /// One fragment for the operator: `back-off of 5m after attempt 4, failed 2m ago`.
+    /// Describes the wait: `back-off of 5m after attempt 4, failed 2m ago`.
     pub fn sentence(self, attempts: i32, now: Instant) -> String {
         match self {
             Self::Due => "due".to_owned(),

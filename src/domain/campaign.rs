@@ -4,23 +4,19 @@
 use super::printed::command;
 use super::tools::instant::Instant;
 
-/// What a campaign found out.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CampaignVerdict {
     /// The probes are under way.
     Pending,
-    /// They succeeded.
     Pass,
-    /// They failed.
     Fail,
-    /// Some did, some did not.
+    /// Some probes succeeded and some failed.
     Mixed,
-    /// A number that is not in the facts.
+    /// A value that docs/facts.md does not list.
     Unknown(i32),
 }
 
 impl CampaignVerdict {
-    /// The verdict with this number.
     pub const fn from_i32(number: i32) -> Self {
         match number {
             0 => Self::Pending,
@@ -31,7 +27,6 @@ impl CampaignVerdict {
         }
     }
 
-    /// As a word.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Pending => "pending",
@@ -46,23 +41,19 @@ impl CampaignVerdict {
 /// A campaign for one error under one build of the service.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Campaign {
-    /// The build.
+    /// The build of the service.
     pub generation: String,
-    /// When it began.
     pub started_at: Instant,
-    /// How many dead letters it tries out.
+    /// How many dead letters the campaign tries out.
     pub probes: i32,
-    /// Those that were handled.
+    /// Probes that were handled.
     pub succeeded: i32,
-    /// Those that died again.
+    /// Probes that died again.
     pub failed: i32,
-    /// What it found out.
     pub verdict: CampaignVerdict,
-    /// When.
     pub verdict_at: Option<Instant>,
-    /// The wave of releases that it is in.
+    /// The current wave of releases.
     pub wave: i32,
-    /// Since when.
     pub wave_started_at: Option<Instant>,
 }
 
@@ -71,11 +62,11 @@ pub struct Campaign {
 pub struct Cohort {
     /// The service's fingerprint of the error.
     pub fingerprint: String,
-    /// The campaign; none where the service only holds them.
+    /// `None` if the service holds the dead letters without a campaign.
     pub campaign: Option<Campaign>,
-    /// How many it still holds.
+    /// How many dead letters are still held.
     pub held: i64,
-    /// The error of one of them.
+    /// A sample error text.
     pub error: Option<String>,
 }
 
@@ -89,7 +80,7 @@ impl Cohort {
         }
     }
 
-    /// The warning before one of these dead letters is put back by hand while the service may do the same.
+    /// Warns against a manual replay while the campaign may replay the same dead letter.
     pub fn warning(&self, probe: bool) -> Option<String> {
         let running = self.campaign.as_ref().filter(|_| self.is_running())?;
         let what = match (probe, running.verdict) {
@@ -103,7 +94,7 @@ impl Cohort {
         Some(format!("{what}: {} shows it", command!("dlq campaigns")))
     }
 
-    /// Where it stands, and what comes next.
+    /// Describes the campaign's state and its next step.
     pub fn sentence(&self) -> String {
         let Self { campaign, held, .. } = self;
         let Some(campaign) = campaign else {

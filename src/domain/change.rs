@@ -1,4 +1,4 @@
-//! A change as data: what is done, what stands against an item, what happened to each item, and totals that add up.
+//! A change as data: its action, the objections to each item, the outcomes and their totals.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -28,9 +28,9 @@ pub enum Action {
     RetryByService,
     /// Appends a note to a dead letter.
     Note,
-    /// Has the service recover dead letters by itself as its sweep for a new generation does.
+    /// Asks the service to recover dead letters, like its sweep for a new generation.
     Sweep,
-    /// Has the service release the dead letters that it holds for one error.
+    /// Asks the service to release the dead letters that it holds for one error.
     ReleaseCohort,
     /// Deletes finished dead letters.
     Purge,
@@ -40,25 +40,25 @@ pub enum Action {
     Edit,
     /// Puts dead letters into their table from a copy.
     Import,
-    /// Calls findings settled.
+    /// Marks findings as resolved.
     Resolve,
     /// Undoes what a saga did.
     Compensate,
-    /// Brings a saga to its good end.
+    /// Finishes a saga successfully.
     Complete,
     /// Repairs a saga by a policy.
     Reconcile,
     /// Takes back what an operation did.
     Undo,
-    /// Runs the commands of a runbook, whose operations are parts of it.
+    /// Runs a runbook. The operations of its steps are children of this one.
     Runbook,
     /// Silences a check for a time.
     Acknowledge,
-    /// Says what needs a second person.
+    /// Sets which changes need a second person.
     Policy,
-    /// Looks at what messages say. It changes nothing.
+    /// Reads the contents of messages, and changes nothing.
     Look,
-    /// Takes the images of rows from the record of operations that ended long ago.
+    /// Removes the row images of old operations from the record.
     Prune,
     /// Creates or upgrades our own schema.
     Migrate,
@@ -101,7 +101,7 @@ impl Action {
         )
     }
 
-    /// Whether it changes tables of the service, and not our own record alone.
+    /// Whether the action writes to the service's tables as well as to our record.
     pub const fn changes_the_service(self) -> bool {
         !matches!(
             self,
@@ -115,7 +115,6 @@ impl Action {
         )
     }
 
-    /// All of them.
     pub const ALL: &[Self] = &[
         Self::Promote,
         Self::Park,
@@ -147,7 +146,7 @@ impl Action {
         Self::Migrate,
     ];
 
-    /// What became of an item that it was done to, for people.
+    /// The past tense, for reports.
     pub const fn past(self) -> &'static str {
         match self {
             Self::Promote => "promoted",
@@ -167,7 +166,7 @@ impl Action {
         }
     }
 
-    /// Its name in records, JSON and messages.
+    /// The name in records, JSON and messages.
     pub fn name(self) -> &'static str {
         match self {
             Self::Promote => "promote",
@@ -237,32 +236,29 @@ impl Objection {
     }
 }
 
-/// The row that an item is about.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {
-    /// `outbox`, `inbox`, `perspective`, `broker`, or what the row says instead.
+    /// `outbox`, `inbox`, `perspective`, `broker`, or the stored text if it is none of these.
     pub source_table: String,
     /// The message id (event_work_id for a perspective event).
     pub message_id: Uuid,
-    /// The dead letter, where the item is one.
+    /// Set if the item is a dead letter.
     pub dead_letter_id: Option<Uuid>,
-    /// The stream, where it has one.
     pub stream_id: Option<Uuid>,
 }
 
 /// The code of an id that names no row.
 pub const NOT_FOUND: &str = "not-found";
 
-/// One item of a plan: a row, what stands against changing it, and what the change would do.
+/// One item of a plan: a row, the objections to changing it, and the intended effect.
 #[derive(Clone, Debug)]
 pub struct Planned<F> {
     /// The id as the operator gave it.
     pub named: Uuid,
     /// The row; `None` when the id names none, or several.
     pub target: Option<Target>,
-    /// What stands against it.
     pub objections: Vec<Objection>,
-    /// What the operator should know before, as sentences.
+    /// Sentences to show before the change.
     pub warnings: Vec<String>,
     /// What the change does, as a short phrase ("scheduled_for: infinity").
     pub effect: String,
@@ -276,13 +272,12 @@ impl<F> Planned<F> {
         Self::no_row(named, Objection::new(NOT_FOUND, message))
     }
 
-    /// An id that names several rows: nothing is said of any of them.
+    /// An id that matches several rows. None of them is described.
     pub fn ambiguous(named: Uuid, message: impl Into<String>) -> Self {
         Self::no_row(named, Objection::new("ambiguous", message))
     }
 
-    /// An id that names a row that cannot be read, so that nothing is known of what stands against changing it. `why`: the
-    /// column, and what is wrong with it.
+    /// An id whose row cannot be read, and so cannot be checked. `why` names the column and its problem.
     pub fn unreadable(named: Uuid, target: Target, why: &str) -> Self {
         let objection = Objection::new("unreadable", format!("the row could not be read: {why}"));
         Self { target: Some(target), ..Self::no_row(named, objection) }
@@ -309,8 +304,9 @@ impl<F> Planned<F> {
         self.objections.iter().filter(|objection| !objection.stands(given))
     }
 
-    /// The objections to tell. Where no flag overrides some of them, only those, because a flag for the others would
-    /// not help.
+    /// The objections to report.
+    ///
+    /// If some cannot be overridden, only those are returned: a flag for the others would not help.
     pub fn decisive(&self, given: &[&'static str]) -> Vec<&Objection> {
         let (fixed, overridable): (Vec<_>, Vec<_>) = self
             .objections
@@ -326,16 +322,14 @@ impl<F> Planned<F> {
     }
 }
 
-/// What became of an item.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ItemResult {
-    /// Changed.
     Done,
     /// Left alone because of its state.
     Skipped,
-    /// Could not be changed: the id names no one row, or the server refused.
+    /// The id does not match exactly one row, or the server refused the change.
     Failed,
-    /// Not yet looked at; in a preview: would be changed.
+    /// Not processed yet. In a preview, the item would be changed.
     Pending,
 }
 
@@ -351,20 +345,18 @@ impl ItemResult {
     }
 }
 
-/// An item with what became of it, as it is recorded and shown.
+/// The result for one item, as it is recorded and shown.
 #[derive(Clone, Debug)]
 pub struct Outcome {
-    /// The id as the operator gave it (escaped where it is no id at all).
+    /// The id as the operator gave it, escaped if it is malformed.
     pub named: String,
     /// The row; `None` when the id names none, or several.
     pub target: Option<Target>,
-    /// What became of it.
     pub result: ItemResult,
-    /// Why not, or how, as a stable code.
+    /// A stable code for how the item was changed, or why it was not.
     pub code: Option<String>,
     /// What was done or why not, for people.
     pub message: String,
-    /// What the operator should know.
     pub warnings: Vec<String>,
     /// What identifies or describes the row after the change.
     pub after: Value,
@@ -373,18 +365,14 @@ pub struct Outcome {
 /// Totals of an operation; they always add up.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// Items done.
     pub done: u64,
-    /// Items skipped.
     pub skipped: u64,
-    /// Items failed.
     pub failed: u64,
-    /// Items not yet looked at; in a preview those that would be changed.
+    /// Items not processed yet. In a preview, the items that would be changed.
     pub pending: u64,
 }
 
 impl Tally {
-    /// Counts results.
     pub fn of(outcomes: &[Outcome]) -> Self {
         let count = |result| outcomes.iter().filter(|outcome| outcome.result == result).count() as u64;
         Self {
@@ -395,7 +383,6 @@ impl Tally {
         }
     }
 
-    /// All items: the sum of the four.
     pub fn matched(&self) -> u64 {
         self.done + self.skipped + self.failed + self.pending
     }
@@ -412,17 +399,14 @@ impl Tally {
     }
 }
 
-/// Who does it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Actor {
     /// `--actor`, or the OS user at this host.
     pub name: String,
-    /// The OS user.
     pub os_user: String,
-    /// This host.
     pub host: String,
-    /// The operation that this one is a part of: that of the runbook whose step it is.
+    /// The runbook's operation, if this is one of its steps.
     pub within: Option<Uuid>,
-    /// What the profile calls the environment; `production` for all its short names.
+    /// The profile's environment. Abbreviations of `production` are spelled out.
     pub environment: Option<String>,
 }

@@ -1,5 +1,5 @@
-//! What a check for a monitoring system is made of: states, ranges, measured values, performance data (all by the
-//! Monitoring Plugins guidelines), and when an acknowledged one speaks again. Knows no database and no command.
+//! Checks for monitoring systems: states, ranges, measurements and performance data as in the Monitoring Plugins
+//! guidelines, and acknowledgements.
 
 mod acknowledged;
 mod perfdata;
@@ -11,20 +11,15 @@ pub use acknowledged::Acknowledged;
 pub use perfdata::{perfdata, plain};
 pub use range::Range;
 
-/// The states of a check, the least important first: of several the last one counts.
+/// The state of a check, in ascending order of severity. The most severe of several wins.
 ///
-/// CRITICAL comes after UNKNOWN because it is known and worse. UNKNOWN comes after WARNING because what is not known
-/// may be critical.
+/// UNKNOWN outranks WARNING because it may hide something critical. CRITICAL outranks both because it is certain.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum State {
-    /// Within its ranges.
     #[default]
     Ok,
-    /// Outside of what is expected.
     Warning,
-    /// It could not be found out.
     Unknown,
-    /// Somebody has to act now.
     Critical,
 }
 
@@ -32,7 +27,7 @@ impl State {
     /// Every state, the best first.
     pub const ALL: [Self; 4] = [Self::Ok, Self::Warning, Self::Unknown, Self::Critical];
 
-    /// As the guidelines write it: `WARNING`.
+    /// The spelling of the guidelines: `WARNING`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Ok => "OK",
@@ -42,7 +37,7 @@ impl State {
         }
     }
 
-    /// As it is in JSON: `warning`.
+    /// The spelling in JSON: `warning`.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Ok => "ok",
@@ -58,12 +53,10 @@ impl State {
     }
 }
 
-/// What a number counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// Things.
     Count,
-    /// Seconds since something, which go on by themselves.
+    /// Elapsed seconds, which grow even when nothing changes.
     Age,
 }
 
@@ -77,31 +70,25 @@ impl Unit {
     }
 }
 
-/// What is known of a number.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Value {
-    /// It.
     Known(f64),
-    /// It is this or more: not all could be looked at.
+    /// A lower bound, because not everything could be examined.
     AtLeast(f64),
-    /// Nothing.
     Unknown,
 }
 
 impl Value {
-    /// A count.
     #[allow(clippy::cast_precision_loss, reason = "counts of rows are far below 2^53")]
     pub fn count(count: i64) -> Self {
         Self::Known(count as f64)
     }
 
-    /// A count that may be greater.
     #[allow(clippy::cast_precision_loss, reason = "counts of rows are far below 2^53")]
     pub fn at_least(count: i64) -> Self {
         Self::AtLeast(count as f64)
     }
 
-    /// The number, where there is any.
     pub fn number(&self) -> Option<f64> {
         match self {
             Self::Known(number) | Self::AtLeast(number) => Some(*number),
@@ -110,18 +97,17 @@ impl Value {
     }
 }
 
-/// For which values a check is WARNING and CRITICAL.
+/// The ranges that make a check WARNING or CRITICAL.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Thresholds {
-    /// WARNING where this range alerts.
     pub warning: Option<Range>,
-    /// CRITICAL where this range alerts.
     pub critical: Option<Range>,
 }
 
 impl Thresholds {
-    /// The state of a value. Of some values only a lower bound is known. Where all values above it have the same state, that is the
-    /// state; otherwise it is UNKNOWN. A value without ranges is only shown, and is OK.
+    /// Returns the state of a value. Without ranges it is OK.
+    ///
+    /// A lower bound is UNKNOWN unless all greater values have the same state.
     pub fn judge(&self, value: &Value) -> State {
         let (warning, critical) = (self.warning.as_ref(), self.critical.as_ref());
         let (warns, alarms) = match *value {
@@ -145,21 +131,17 @@ impl Thresholds {
     }
 }
 
-/// A number that a check found, with what it is held against.
+/// A measured value and its thresholds.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Measured {
     /// Its label in performance data.
     pub label: String,
-    /// What it counts.
     pub unit: Unit,
-    /// What was found.
     pub value: Value,
-    /// What it is held against.
     pub thresholds: Thresholds,
 }
 
 impl Measured {
-    /// How it stands.
     pub fn state(&self) -> State {
         self.thresholds.judge(&self.value)
     }
@@ -187,7 +169,7 @@ mod tests {
     }
 
     #[test]
-    fn a_value_is_held_against_both_ranges() {
+    fn a_value_is_checked_against_both_ranges() {
         let bounds = thresholds("5", "10");
         for (value, state) in
             [(5.0, State::Ok), (6.0, State::Warning), (10.0, State::Warning), (11.0, State::Critical)]
@@ -197,19 +179,19 @@ mod tests {
     }
 
     #[test]
-    fn what_is_known_in_part_is_never_ok() {
+    fn an_inconclusive_value_is_never_ok() {
         let bounds = thresholds("5", "10");
         assert_eq!(bounds.judge(&Value::AtLeast(0.0)), State::Unknown);
         assert_eq!(bounds.judge(&Value::AtLeast(6.0)), State::Unknown, "it may be critical");
         assert_eq!(bounds.judge(&Value::AtLeast(11.0)), State::Critical);
-        // More may be inside again.
+        // A greater value may be back in range.
         assert_eq!(thresholds("", "5:").judge(&Value::AtLeast(1.0)), State::Unknown);
         assert_eq!(thresholds("", "@1:5").judge(&Value::AtLeast(1.0)), State::Unknown);
         assert_eq!(thresholds("5", "").judge(&Value::Unknown), State::Unknown);
     }
 
     #[test]
-    fn what_is_known_in_part_is_judged_where_the_rest_cannot_change_it() {
+    fn a_lower_bound_is_judged_if_greater_values_agree() {
         assert_eq!(thresholds("", "1:").judge(&Value::AtLeast(1.0)), State::Ok);
         assert_eq!(thresholds("5", "").judge(&Value::AtLeast(6.0)), State::Warning);
         assert_eq!(Thresholds::default().judge(&Value::Unknown), State::Ok, "it is held against nothing");

@@ -10,41 +10,34 @@ use super::tools::instant::Instant;
 /// A row of wh_dead_letters, without its body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetter {
-    /// Its own id, a UUIDv7.
+    /// A UUIDv7.
     pub dead_letter_id: Uuid,
-    /// `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`, as it stands there.
+    /// The stored text: `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`.
     pub source_table: String,
     /// The message id; event_work_id for a perspective event.
     pub source_id: Uuid,
-    /// The stream.
     pub stream_id: Option<Uuid>,
     /// The message type; the words `perspective_event` for a projection.
     pub message_type: String,
-    /// Where an outbox row was to go.
+    /// Only for outbox rows.
     pub destination: Option<String>,
-    /// Which perspective a projection was for.
+    /// Only for projections.
     pub perspective_name: Option<String>,
-    /// Why it died.
     pub failure_reason: FailureReason,
-    /// The error; cut after some kilobytes.
+    /// Truncated to a few kilobytes.
     pub error_text: Option<String>,
     /// Attempts when it died.
     pub attempts: i32,
-    /// When it died.
     pub dead_lettered_at: Instant,
-    /// Which instance moved it; none when an operator did.
+    /// The instance that moved the message, or `None` if an operator did.
     pub dead_lettered_by: Option<Uuid>,
-    /// Where it stands.
     pub recovery_status: RecoveryStatus,
-    /// How often it was recovered.
     pub recovery_attempts: i32,
-    /// When the service recovers it by itself; `None` is at once.
+    /// When the service will recover it. `None` means immediately.
     pub next_recovery_at: Option<Instant>,
-    /// When it was recovered.
     pub recovered_at: Option<Instant>,
     /// Build of the service that it died under.
     pub generation: String,
-    /// What an operator decided.
     pub disposition: Disposition,
     /// The service's own fingerprint of the error.
     pub error_fingerprint: Option<String>,
@@ -53,8 +46,8 @@ pub struct DeadLetter {
 /// How the service recovers dead letters by itself, which changed over time (facts §3.1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryRules {
-    /// The sweep of a new generation leaves held dead letters alone, as since September 2026; before that only
-    /// disposition 2 or status 4 keep one.
+    /// Whether the sweep for a new generation skips held dead letters, as it has since September 2026. Older services
+    /// skip only disposition 2 and status 4.
     pub sweep_keeps_held: bool,
     /// A recovered message keeps the id of its dead letter, which stays at status 1 until the message was handled.
     pub follows_message: bool,
@@ -69,17 +62,15 @@ pub enum Next {
     Held,
     /// Held until the next deploy, whose sweep releases it.
     HeldUntilDeploy,
-    /// Held over deploys too, until an operator or a canary campaign of the service acts.
+    /// Held across deploys, until an operator or a canary campaign acts.
     HeldUntilCampaign,
     /// Its recovery began and did not end; the service recovers only what is pending.
     Interrupted,
     /// Its message was put back and waits in its queue, or is being handled.
     InQueue,
-    /// Given up for good.
     GivenUp,
-    /// Recovered: nothing.
     Done,
-    /// A status or a source table that is not in the facts.
+    /// A status or source table that docs/facts.md does not list.
     Unknown,
 }
 
@@ -96,8 +87,7 @@ impl DeadLetter {
 }
 
 impl Next {
-    /// What happens next to a dead letter with this status, disposition, and whether it was recovered; see
-    /// [`DeadLetter::next`].
+    /// Like [`DeadLetter::next`], from the individual columns.
     pub fn of(
         (status, disposition, recovered): (RecoveryStatus, Disposition, bool),
         source_table: &str,
@@ -109,7 +99,7 @@ impl Next {
         }
         match (status, disposition) {
             (RecoveryStatus::GIVEN_UP, _) => Self::GivenUp,
-            // Whatever was decided about it: the message runs from its queue.
+            // The message is queued and will run, whatever the disposition.
             (RecoveryStatus::RECOVERING, _) if rules.follows_message => Self::InQueue,
             (_, Disposition::HOLD_INDEFINITELY) => Self::Held,
             // The sweep releases it, and then fetch still passes over it (facts §6.8).
@@ -124,19 +114,18 @@ impl Next {
         }
     }
 
-    /// Whether the service brings the message back from it, or may: now, later, after a deploy, by a campaign, or
-    /// because the recovery that began ends after all.
+    /// Whether the service will or may recover the message: at a scan, after a deploy, in a campaign, or by finishing
+    /// an interrupted recovery.
     pub fn comes_back(self) -> bool {
         matches!(self, Self::Service(_) | Self::HeldUntilDeploy | Self::HeldUntilCampaign | Self::Interrupted)
     }
 
-    /// Whether it surely does what [`comes_back`](Self::comes_back) says: `will` or `may`.
+    /// `will` or `may`, depending on how certain [`comes_back`](Self::comes_back) is.
     pub fn certainty(self) -> &'static str {
         if matches!(self, Self::HeldUntilCampaign | Self::Interrupted) { "may" } else { "will" }
     }
 
-    /// As a word: `service`, `held`, `held-until-deploy`, `held-until-campaign`, `interrupted`, `in-queue`, `given-up`,
-    /// `done`, `unknown`.
+    /// The name for scripts.
     pub fn name(self) -> &'static str {
         match self {
             Self::Service(_) => "service",
@@ -151,7 +140,7 @@ impl Next {
         }
     }
 
-    /// The word as a person reads it.
+    /// The name for people.
     pub fn shown(self) -> &'static str {
         match self {
             Self::HeldUntilDeploy => "held until deploy",

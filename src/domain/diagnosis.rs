@@ -1,7 +1,6 @@
 //! Why a stream does or does not move: the ordering rules of each work table (facts §4) as pure functions.
 //!
-//! Knows the facts about one stream that it is given; knows no database and no output. A *lane* is one order
-//! of rows: the outbox of a stream, its inbox, or its items for one perspective.
+//! A *lane* is one ordered sequence of rows: a stream's outbox, its inbox, or its items for one perspective.
 
 mod cause;
 mod circumstances;
@@ -20,4 +19,4 @@ pub use circumstances::{
 };
 pub use lane::{Counts, Diagnosed, Lane, LaneFacts, Standing, blocks, diagnose};
 pub use remedy::Remedy;
-pub use survey::{Asked, Streams, Survey};
+pub use survey::{Streams, Survey, SurveyScope};

@@ -1,6 +1,4 @@
-//! Why a message failed, as the service numbers it (facts §2).
-//!
-//! Knows the numbers and names; knows nothing of what to do about one (see `recovery_policy`).
+//! The service's failure reasons (facts §2). See `recovery_policy` for how it reacts to each.
 
 use super::tools::numbered::{Names, numbered};
 
@@ -48,19 +46,15 @@ static NAMES: Names = Names {
 numbered!(FailureReason, NAMES);
 
 impl FailureReason {
-    /// Those that say nothing against the message: what it needed was not there, or had too much to do.
+    /// Reasons that blame an unavailable or overloaded dependency rather than the message.
     pub const OF_OUTAGES: [Self; 3] = [Self::THROTTLED, Self::TRANSPORT_EXCEPTION, Self::TRANSPORT_NOT_READY];
     /// 0: a failure that was reported without a reason.
     pub const NONE: Self = Self(0);
-    /// 1: the transport was not ready.
     pub const TRANSPORT_NOT_READY: Self = Self(1);
-    /// 2: the transport threw.
     pub const TRANSPORT_EXCEPTION: Self = Self(2);
     /// 3: the message could not be serialized or read.
     pub const SERIALIZATION_ERROR: Self = Self(3);
-    /// 4: the message is invalid.
     pub const VALIDATION_ERROR: Self = Self(4);
-    /// 5: attempts reached the cap.
     pub const MAX_ATTEMPTS_EXCEEDED: Self = Self(5);
     /// 6: a lease ran out without a reported outcome.
     pub const LEASE_EXPIRED: Self = Self(6);
@@ -68,7 +62,7 @@ impl FailureReason {
     pub const EVENT_STORAGE_FAILURE: Self = Self(7);
     /// 8: the receiver asked to slow down.
     pub const THROTTLED: Self = Self(8);
-    /// 11: the message has the stream of all zeros.
+    /// 11: the stream id is all zeros.
     pub const EMPTY_STREAM_ID: Self = Self(11);
     /// 12: the body is larger than the transport takes.
     pub const MESSAGE_BODY_TOO_LARGE: Self = Self(12);
@@ -151,7 +145,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_shown_can_be_read(number: i32) {
+        fn display_and_parse_round_trip(number: i32) {
             let reason = FailureReason::from_i32(number);
             prop_assert_eq!(reason.to_string().parse(), Ok(reason));
         }

@@ -19,35 +19,29 @@ use super::tools::json_path::WhereClause;
 /// by any one of them, and a condition without values by every row.
 #[derive(Clone, Debug, Default)]
 pub struct MessageFilter {
-    /// Why they died, or failed last.
     pub failure_reasons: Vec<FailureReason>,
     /// Their message type; a perspective event in its work table has none, so its perspective's name stands in.
     pub message_types: Vec<Glob>,
-    /// Where they were to go.
     pub destinations: Vec<Glob>,
-    /// Which perspective they are for.
     pub perspectives: Vec<Glob>,
-    /// Their stream.
     pub stream_ids: Vec<Uuid>,
-    /// The signature of their error; judged outside of the database, which cannot compute it.
+    /// Checked on the client, because the database cannot compute signatures.
     pub signatures: Vec<ErrorSignature>,
-    /// What is to be done about their error; judged outside of the database as well.
+    /// Also checked on the client.
     pub verdicts: Vec<Verdict>,
-    /// Who judges.
     pub judge: Arc<Judge>,
-    /// A part of their error text.
     pub error_contains: Vec<String>,
-    /// What their error text matches, as a regular expression of PostgreSQL.
+    /// PostgreSQL regular expressions.
     pub error_matches: Vec<String>,
-    /// How often they were tried; failures, where a projection counts them.
+    /// Compared with `failures` instead for projections that have that column.
     pub attempts: Attempts,
     /// Never claimed at all.
     pub never_attempted: bool,
-    /// Dead, or stored, before.
+    /// Compared with the time a row was dead-lettered or stored.
     pub older_than: Option<Bound>,
-    /// Dead, or stored, after.
+    /// Compared with the same time as `older_than`.
     pub newer_than: Option<Bound>,
-    /// Texts at places in metadata, scope or body; of the event, for a perspective event.
+    /// Conditions on metadata, scope or body. For a perspective event they apply to its event.
     pub conditions: Vec<WhereClause>,
 }
 
@@ -62,12 +56,10 @@ impl MessageFilter {
         self.admits_error(error) && self.admits_verdict(judgement.map(|found| found.verdict))
     }
 
-    /// Whether one with this signature passes.
     pub fn admits_signature(&self, found: Option<ErrorSignature>) -> bool {
         self.signatures.is_empty() || found.is_some_and(|found| self.signatures.contains(&found))
     }
 
-    /// Whether one with this verdict passes.
     pub fn admits_verdict(&self, verdict: Option<Verdict>) -> bool {
         self.verdicts.is_empty() || verdict.is_some_and(|verdict| self.verdicts.contains(&verdict))
     }
@@ -77,7 +69,7 @@ impl MessageFilter {
         !self.signatures.is_empty() || !self.verdicts.is_empty()
     }
 
-    /// What to say where nothing passes, when that may be a mistake in the filter.
+    /// A hint for an empty result that may be due to a mistake in the filter.
     pub fn note_when_nothing_found(&self) -> Option<&'static str> {
         WhereClause::note_when_nothing_found(&self.conditions).or_else(|| {
             (!self.stream_ids.is_empty()).then_some(
@@ -107,20 +99,15 @@ impl MessageFilter {
             || self.newer_than.is_some()
     }
 
-    /// Whether there is a condition on how often they were tried.
     pub fn counts_attempts(&self) -> bool {
         self.never_attempted || self.attempts != Attempts::default()
     }
 }
 
-/// Conditions on dead letters.
 #[derive(Clone, Debug, Default)]
 pub struct DeadLetterFilter {
-    /// Those that work rows have as well.
     pub messages: MessageFilter,
-    /// Where they came from.
     pub tables: Vec<SourceTable>,
-    /// Where they stand.
     pub statuses: Vec<RecoveryStatus>,
     /// The build of the service that they died under.
     pub generations: Vec<String>,
@@ -137,9 +124,7 @@ impl DeadLetterFilter {
 /// Conditions on unprocessed work rows.
 #[derive(Clone, Debug, Default)]
 pub struct WorkFilter {
-    /// Those that dead letters have as well.
     pub messages: MessageFilter,
-    /// Where they are.
     pub tables: Vec<WorkTable>,
     /// The handler of an inbox row.
     pub handlers: Vec<Glob>,
@@ -148,7 +133,7 @@ pub struct WorkFilter {
 }
 
 impl WorkFilter {
-    /// The least number of attempts, where that is the only condition that the database can check.
+    /// The minimum attempts, if that is the only condition that the database can check.
     pub fn least_attempts_alone(&self) -> Option<i32> {
         let attempts = self.messages.attempts;
         let others = MessageFilter { attempts: Attempts::default(), ..self.messages.clone() };
@@ -157,12 +142,10 @@ impl WorkFilter {
     }
 }
 
-/// Bounds on a number of attempts, both included.
+/// Inclusive bounds on the number of attempts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Attempts {
-    /// So many at least.
     pub least: Option<i32>,
-    /// So many at most.
     pub most: Option<i32>,
 }
 

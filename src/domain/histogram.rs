@@ -1,6 +1,4 @@
-//! Histograms: rows counted by a key, with the time of the oldest and the newest of each group.
-//!
-//! Knows counting and the fixed bounds of ages; knows neither what a key means nor where rows come from.
+//! Rows counted by a key, with the oldest and newest time of each group.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -11,17 +9,14 @@ use super::tools::instant::Instant;
 /// Rows that share a key.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Group {
-    /// What they share; `None` where the rows lack it.
+    /// `None` for rows without a value.
     pub key: Option<String>,
-    /// What explains a key that people cannot read, such as the message behind an error signature.
+    /// Explains an opaque key, such as the message behind an error signature.
     pub example: Option<String>,
-    /// How many.
     pub count: i64,
-    /// Of dead letters: how many wait for a person to decide.
+    /// How many of the dead letters wait for an operator's decision.
     pub needs_you: Option<i64>,
-    /// Time of the oldest.
     pub oldest: Option<Instant>,
-    /// Time of the newest.
     pub newest: Option<Instant>,
 }
 
@@ -36,7 +31,6 @@ pub struct Histogram {
     pub total: i64,
 }
 
-/// Which group comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
     /// The one with the most rows; among equals, by key.
@@ -47,7 +41,7 @@ pub enum Order {
     Descending,
 }
 
-/// Groups as they come in, each key once.
+/// Accumulates groups by key.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
     groups: BTreeMap<Option<String>, Group>,
@@ -67,7 +61,7 @@ impl Tally {
         known.example = known.example.take().or(group.example);
     }
 
-    /// The groups in order, `limit` at the most.
+    /// Sorts the groups and keeps the first `limit`.
     pub fn histogram(self, order: Order, limit: usize) -> Histogram {
         let mut groups: Vec<Group> = self.groups.into_values().collect();
         let number = |group: &Group| group.key.as_deref().and_then(|key| key.parse::<i64>().ok());
@@ -89,7 +83,7 @@ impl Extend<Group> for Tally {
     }
 }
 
-/// Bounds between groups of age, in seconds, youngest first.
+/// The bounds of the age buckets in seconds, youngest first.
 const AGES: [(u64, &str); 7] = [
     (60, "under 1m"),
     (300, "1m to 5m"),
@@ -101,18 +95,19 @@ const AGES: [(u64, &str); 7] = [
 ];
 const OLDEST: &str = "7d and more";
 
-/// The bounds between the groups of age, ascending, as `width_bucket` takes them.
+/// The bounds of the age buckets, ascending as `width_bucket` requires.
 pub fn age_bounds(now: Instant) -> Vec<Instant> {
     AGES.iter().rev().map(|(seconds, _)| now.saturating_sub(Duration::from_secs(*seconds))).collect()
 }
 
-/// The name of a group of age by the number that `width_bucket` gives it: how many of the [`age_bounds`] are not later
-/// than the row. Show the groups in [`Order::Descending`], so that the youngest comes first.
+/// Names an age bucket. `bucket` comes from `width_bucket`: the number of [`age_bounds`] at or before the row's time.
+///
+/// [`Order::Descending`] puts the youngest first.
 pub fn age_name(bucket: usize) -> &'static str {
     AGES.len().checked_sub(bucket).and_then(|index| AGES.get(index)).map_or(OLDEST, |(_, name)| name)
 }
 
-/// The same as [`age_bounds`] for times that are still to come.
+/// Like [`age_bounds`], for future times.
 pub fn ahead_bounds(now: Instant) -> Vec<Instant> {
     AGES.iter().map(|(seconds, _)| now.saturating_add(Duration::from_secs(*seconds))).collect()
 }
@@ -154,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn numbers_are_in_order_as_numbers() {
+    fn numeric_keys_sort_numerically() {
         let keys = |order| {
             let mut tally = Tally::default();
             for key in ["10", "9", "2"] {
@@ -180,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_to_come_is_named_by_its_distance() {
+    fn future_buckets_are_named_by_distance() {
         let name = |seconds| {
             let time = NOW.saturating_add(Duration::from_secs(seconds));
             ahead_name(ahead_bounds(NOW).iter().filter(|bound| **bound <= time).count())

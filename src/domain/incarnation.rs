@@ -1,5 +1,4 @@
-//! A dead letter in full: one incarnation of its message. Knows what the row says and what the service's
-//! policy makes of it; knows no other row.
+//! A dead letter in full: one incarnation of its message, and what the service's policy does with it.
 
 use uuid::Uuid;
 
@@ -12,15 +11,13 @@ use crate::domain::printed::command;
 /// Everything about a dead letter but its body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Incarnation {
-    /// What lists show as well.
     pub letter: DeadLetter,
-    /// The whole error text, where it was asked for.
+    /// The untruncated error text, if requested.
     pub whole_error: Option<String>,
     /// When its last recovery began.
     pub last_recovery_at: Option<Instant>,
     /// Builds of the service under which it was retried.
     pub retried_on_generations: Vec<String>,
-    /// What operators wrote.
     pub operator_notes: Option<String>,
     /// Which operator acted last.
     pub operator_actor: Option<String>,
@@ -35,8 +32,9 @@ pub struct Incarnation {
 }
 
 impl DeadLetter {
-    /// What the service does with it by itself, in a sentence; `next` as [`DeadLetter::next`] gave it. `service`: its own,
-    /// where a read covers several.
+    /// Describes what the service will do with this dead letter.
+    ///
+    /// `next` comes from [`DeadLetter::next`]. Commands name `service` if the read covers several.
     pub fn outlook(&self, next: Next, service: Option<&str>) -> String {
         match next {
             Next::Done => "nothing; it was recovered".to_owned(),
@@ -75,10 +73,10 @@ impl DeadLetter {
     }
 }
 
-/// What is worth knowing beside a list of dead letters that the service recovers by itself (facts §2, §6.1).
+/// A note on the service's automatic recovery, shown with a list of dead letters (facts §2, §6.1).
 pub fn scan_note(rules: RecoveryRules) -> String {
     let every = super::tools::duration::exact(SCAN_INTERVAL);
-    // Services that know campaigns take more at each scan that goes well.
+    // Services with campaigns take a larger batch after each successful scan.
     let most = match rules.sweep_keeps_held {
         true => "50 at first, up to 2000 while that goes well, 20 while it is busy",
         false => "200 at the most",

@@ -1,76 +1,76 @@
-//! Which indexes the program's queries want, and whether those that are there serve.
+//! The indexes that our queries need, and whether existing indexes cover them.
 
-/// An index as it is.
+/// An existing index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Index {
     /// Its table, without the schema.
     pub table: String,
     /// Its key columns, in their order.
     pub columns: Vec<String>,
-    /// The condition of a partial one.
+    /// The condition of a partial index.
     pub predicate: Option<String>,
 }
 
-/// An index that queries want.
+/// A recommended index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Wanted {
+pub struct RecommendedIndex {
     /// Its table, without the schema.
     pub table: &'static str,
     /// Its leading columns.
     pub columns: &'static [&'static str],
-    /// Leading columns that serve as well.
+    /// Alternative leading columns.
     pub instead: &'static [&'static str],
-    /// Whether only rows that wait are asked for, so that a partial index on those serves.
+    /// The queries read only unprocessed rows, so a partial index is enough.
     pub waiting: bool,
     /// Which commands are slow without it.
     pub commands: &'static str,
 }
 
-/// What the queries want beyond the primary keys. Each is wanted where its table has all its columns.
-pub const WANTED: [Wanted; 7] = [
-    Wanted {
+/// The recommended indexes besides primary keys. Each applies only if its table has all the columns.
+pub const WANTED: [RecommendedIndex; 7] = [
+    RecommendedIndex {
         table: "wh_outbox",
         columns: &["stream_id", "created_at"],
         instead: &[],
         waiting: true,
         commands: "stream show, counting followers",
     },
-    Wanted {
+    RecommendedIndex {
         table: "wh_inbox",
         columns: &["stream_id", "received_at"],
         instead: &[],
         waiting: true,
         commands: "stream show",
     },
-    Wanted {
+    RecommendedIndex {
         table: "wh_inbox_state",
         columns: &["stream_id", "received_at"],
         instead: &[],
         waiting: true,
         commands: "stream show",
     },
-    Wanted {
+    RecommendedIndex {
         table: "wh_perspective_events",
         columns: &["failures"],
         instead: &[],
         waiting: true,
         commands: "poison list",
     },
-    Wanted {
+    RecommendedIndex {
         table: "wh_perspective_events",
         columns: &["attempts"],
         instead: &[],
         waiting: true,
         commands: "poison list",
     },
-    Wanted {
+    RecommendedIndex {
         table: "wh_dead_letters",
         columns: &["source_id"],
         instead: &["source_table", "source_id"],
         waiting: false,
         commands: "message show, replay by message id",
     },
-    Wanted {
+    RecommendedIndex {
         table: "wh_schedule_runs",
         columns: &["occurrence_id"],
         instead: &[],
@@ -79,8 +79,7 @@ pub const WANTED: [Wanted; 7] = [
     },
 ];
 
-impl Wanted {
-    /// Whether an index serves the queries.
+impl RecommendedIndex {
     pub fn served_by(&self, index: &Index) -> bool {
         let leads = |wanted: &[&str]| {
             !wanted.is_empty()

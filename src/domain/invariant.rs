@@ -1,4 +1,4 @@
-//! Invariants: rules that must always be true, and the violations that a query finds. Knows no database.
+//! Invariants: rules that must always hold, and the violations that their queries find.
 
 use crate::domain::printed::command;
 use std::collections::BTreeMap;
@@ -9,23 +9,20 @@ use std::time::Duration;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-/// The longest key of a violation, in bytes: what an index takes.
+/// The maximum length of a violation's key in bytes, so that it fits in an index.
 const LONGEST_KEY: usize = 1_000;
 
-/// How bad a violation is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// To be looked at.
+    /// Needs a look.
     Warning,
-    /// To be acted on now.
+    /// Needs action now.
     Critical,
 }
 
 impl Severity {
-    /// All of them.
     pub const ALL: [Self; 2] = [Self::Warning, Self::Critical];
 
-    /// As a stable word.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Warning => "warning",
@@ -34,22 +31,20 @@ impl Severity {
     }
 }
 
-/// What is to be done about a violation.
+/// How a violation should be repaired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RepairPolicy {
     /// Take back what was done.
     Compensate,
-    /// Complete where all probes prove that every effect is there.
+    /// Complete the saga if the probes confirm every effect.
     ProbeAndComplete,
     /// A person decides.
     Human,
 }
 
 impl RepairPolicy {
-    /// All of them.
     pub const ALL: [Self; 3] = [Self::Compensate, Self::ProbeAndComplete, Self::Human];
 
-    /// As a stable word.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Compensate => "compensate",
@@ -81,34 +76,29 @@ macro_rules! words {
 }
 words!(Severity, RepairPolicy);
 
-/// Something that must hold: its query returns no row.
+/// A rule that holds when its query returns no rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invariant {
-    /// What findings, flags and locks call it.
+    /// Used in findings, flags and locks.
     pub name: String,
-    /// What is looked at.
     pub query: Query,
-    /// How bad a violation is.
     pub severity: Severity,
-    /// What is to be done about one.
     pub repair: RepairPolicy,
     /// The saga whose ids the query gives.
     pub saga: Option<String>,
-    /// How long its query may take.
     pub timeout: Option<Duration>,
 }
 
-/// What an invariant looks at.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Query {
     /// The service's own tables.
     BuiltIn(BuiltIn),
-    /// A SELECT of the configuration.
+    /// A SELECT from the configuration.
     Configured(String),
 }
 
 impl Invariant {
-    /// Where it is from, as a stable word.
+    /// A stable word for where the invariant is defined.
     pub fn origin(&self) -> &'static str {
         match self.query {
             Query::BuiltIn(_) => "built-in",
@@ -130,7 +120,7 @@ impl From<BuiltIn> for Invariant {
     }
 }
 
-/// What is wrong with a name of an invariant in the configuration, as a fragment; `None` for a good one.
+/// Explains why a configured name is invalid, or returns `None` if it is valid.
 pub fn bad_name(name: &str) -> Option<&'static str> {
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     if name.is_empty() || name.len() > 100 || name.starts_with('-') || !name.chars().all(plain) {
@@ -152,7 +142,7 @@ pub enum BuiltIn {
     LeaseOfGoneInstance,
     /// The event of a waiting perspective event is not in the event store (facts §4).
     PerspectiveEventWithoutEvent,
-    /// A row that we parked until a time is past it, and nothing claims it.
+    /// A row's timed park has ended, but nothing claims it.
     ParkedPastUntil,
     /// A message has several dead letters that may still run (facts §6.24).
     TwoUnrecoveredIncarnations,
@@ -165,7 +155,7 @@ pub enum BuiltIn {
 }
 
 impl BuiltIn {
-    /// All of them, in the order of lists.
+    /// In display order.
     pub const ALL: [Self; 10] = [
         Self::InboxWithoutState,
         Self::RecoveredButNowhere,
@@ -179,7 +169,6 @@ impl BuiltIn {
         Self::InboxAboutToBeDeleted,
     ];
 
-    /// Its name.
     pub const fn name(self) -> &'static str {
         match self {
             Self::InboxWithoutState => "inbox-without-state",
@@ -195,7 +184,6 @@ impl BuiltIn {
         }
     }
 
-    /// How bad a violation is.
     pub const fn severity(self) -> Severity {
         match self {
             Self::DeadLetterInTwoPlaces
@@ -211,7 +199,7 @@ impl BuiltIn {
         }
     }
 
-    /// The rule as a sentence. Its violations are known by message ids unless the sentence says otherwise.
+    /// The rule as a sentence. Violations are keyed by message id unless the sentence says otherwise.
     pub const fn rule(self) -> &'static str {
         match self {
             Self::InboxWithoutState => "every inbox row has its state row, without which nothing claims it",
@@ -262,21 +250,19 @@ impl BuiltIn {
     }
 }
 
-/// What a check says of an invariant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Verdict {
     /// Its query returned nothing.
     Holds,
     /// Its query returned something.
     Violated,
-    /// Its query did not run to its end.
+    /// Its query did not finish.
     Unknown,
-    /// This schema has nothing that it could be violated by.
+    /// The schema has nothing that could violate it.
     NotApplicable,
 }
 
 impl Verdict {
-    /// As a stable word.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Holds => "holds",
@@ -287,29 +273,24 @@ impl Verdict {
     }
 }
 
-/// One thing that violates an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
-    /// What it is known by from one check to the next.
+    /// Identifies the violation across checks.
     pub key: String,
-    /// The saga that it is about.
     pub saga_id: Option<String>,
-    /// What else the query says of it: an object, or an array of objects where it says several things of one key.
+    /// The query's other columns: an object, or an array of objects if several rows share the key.
     pub details: Value,
 }
 
 impl Violation {
-    /// The same as long as the details are the same: a SHA-256 in hexadecimal.
+    /// The SHA-256 of the details, in hexadecimal.
     pub fn digest(&self) -> String {
         let digest = Sha256::digest(self.details.to_string().as_bytes());
         digest.iter().map(|byte| format!("{byte:02x}")).collect()
     }
 }
 
-/// Makes violations of the rows of a query: one for each key, in the order of the keys.
-///
-/// # Errors
-/// Why a row is not a violation, as a fragment.
+/// Turns a query's rows into one violation per key, sorted by key. The error is a sentence fragment.
 pub fn violations(
     rows: impl IntoIterator<Item = BTreeMap<String, Option<String>>>,
 ) -> Result<Vec<Violation>, String> {
@@ -326,10 +307,7 @@ pub fn violations(
     merged(found)
 }
 
-/// Merges the violations that have the same key.
-///
-/// # Errors
-/// What is wrong with a key, as a fragment.
+/// Merges violations with the same key. The error is a sentence fragment about an invalid key.
 pub fn merged(found: Vec<Violation>) -> Result<Vec<Violation>, String> {
     let mut by_key: BTreeMap<String, (Option<String>, Vec<Value>)> = BTreeMap::new();
     for Violation { key, saga_id, details } in found {

@@ -1,7 +1,7 @@
-//! What becomes of an error: try again, compensate, quarantine, probe, or call somebody. Pure; knows no row and no file.
+//! Classifies an error: retry, compensate, quarantine, probe, or page somebody.
 //!
-//! The rules of the configuration come first, then the built-in ones (`rules`); the first that holds decides. What is
-//! not known (a deadline, a breaker, how often the error came up) decides nothing.
+//! Configured rules come before the built-in ones (`rules`), and the first match decides. An unknown deadline, breaker
+//! state or error count never decides anything.
 
 mod case;
 mod configured;
@@ -36,7 +36,6 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    /// As a word: `retry`, `compensate`, `quarantine`, `probe`, `page`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Retry => "retry",
@@ -60,7 +59,6 @@ impl Serialize for Verdict {
     }
 }
 
-/// A word that is no verdict.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not a verdict; allowed: retry, compensate, quarantine, probe, page")]
 pub struct UnknownVerdict;
@@ -73,77 +71,66 @@ impl FromStr for Verdict {
     }
 }
 
-/// The numbers of the rules, for one message type.
+/// The thresholds of the rules for one message type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// So many attempts at a transient error are enough.
+    /// The attempts allowed for a transient error.
     pub attempts: i32,
-    /// So many times the same error are poison.
+    /// How many repeats of one error make a message poison.
     pub same_error: i32,
     /// What follows when a transient error is past its deadline: quarantine or compensate.
     pub after_retries: Verdict,
 }
 
 impl Default for Limits {
-    /// Numbers to begin with; those of a service follow from its deadlines and its error budget.
+    /// Starting values. A service should derive its own from its deadlines and error budget.
     fn default() -> Self {
         Self { attempts: 8, same_error: 5, after_retries: Verdict::Quarantine }
     }
 }
 
-/// Other numbers for some message types.
+/// Overrides [`Limits`] for some message types.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Override {
-    /// Which.
     pub message_type: Glob,
-    /// See [`Limits::attempts`].
     pub attempts: Option<i32>,
-    /// See [`Limits::same_error`].
     pub same_error: Option<i32>,
-    /// See [`Limits::after_retries`].
     pub after_retries: Option<Verdict>,
 }
 
 /// What was decided, and by which rule.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Judgement {
-    /// What to do.
     pub verdict: Verdict,
-    /// The name of the rule.
     pub rule: String,
-    /// Why it holds, in words without a full stop.
+    /// Why the rule matched, without a full stop.
     pub why: String,
-    /// Whether it was tried as often as is enough for a transient error. That says nothing about the error, and so turns no
-    /// verdict.
+    /// Whether [`Limits::attempts`] is reached. This says nothing about the error, so it never changes the verdict.
     pub attempts_used_up: bool,
 }
 
-/// A rule that was looked at.
+/// A rule that was evaluated.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Tried {
-    /// Its name.
+pub struct TriedRule {
     pub rule: String,
-    /// Whether it is one of the configuration.
+    /// False for a built-in rule.
     pub configured: bool,
-    /// What it decided; `None` where it does not hold.
+    /// `None` if the rule did not match.
     pub judgement: Option<Judgement>,
-    /// What it is about; of a configured one that does not hold, what is different.
+    /// The rule's description or, for a configured rule that did not match, the failing condition.
     pub about: String,
 }
 
-/// The rules and their numbers.
 #[derive(Clone, Debug, Default)]
 pub struct Judge {
-    /// Those of the configuration, in their order.
+    /// The configured rules, in order.
     pub rules: Vec<Rule>,
-    /// The numbers.
     pub limits: Limits,
-    /// Other numbers for some types; of several that match each number is that of the first which has it.
+    /// Each limit comes from the first matching override that sets it.
     pub overrides: Vec<Override>,
 }
 
 impl Judge {
-    /// The numbers for a message type.
     pub fn limits_for(&self, message_type: Option<&str>) -> Limits {
         let matching = || {
             let matches = |one: &&Override| message_type.is_some_and(|name| one.message_type.matches(name));
@@ -156,34 +143,33 @@ impl Judge {
         }
     }
 
-    /// The least number of the same error that is poison for any type.
+    /// The lowest [`Limits::same_error`] of any message type.
     pub fn least_same_error(&self) -> i32 {
         let others = self.overrides.iter().filter_map(|one| one.same_error);
         others.fold(self.limits.same_error, i32::min)
     }
 
-    /// Judges a case; `None` where nothing has failed as far as is known, so that there is nothing to judge.
+    /// Judges a case, or returns `None` if no failure is known.
     pub fn judge(&self, case: &Case<'_>) -> Option<Judgement> {
         self.trial(case).find_map(|tried| tried.judgement)
     }
 
-    /// The rules up to the one that decides, in their order; none where there is nothing to judge.
-    pub fn tried(&self, case: &Case<'_>) -> Vec<Tried> {
+    /// The rules evaluated, up to the deciding one. Empty if there is nothing to judge.
+    pub fn tried(&self, case: &Case<'_>) -> Vec<TriedRule> {
         let mut decided = false;
         self.trial(case)
             .take_while(|tried| !std::mem::replace(&mut decided, tried.judgement.is_some()))
             .collect()
     }
 
-    fn trial<'t>(&'t self, case: &'t Case<'_>) -> impl Iterator<Item = Tried> + 't {
+    fn trial<'t>(&'t self, case: &'t Case<'_>) -> impl Iterator<Item = TriedRule> + 't {
         let limits = self.limits_for(case.message_type);
         let configured = self.rules.iter().map(move |rule| rule.tried(case, limits));
         let built_in = RULES.iter().map(move |rule| rule.tried(case, limits));
         configured.chain(built_in).take(if case.failed(limits) { usize::MAX } else { 0 })
     }
 
-    /// How many more times of the same error would change what is decided; `None` where none would, so that nobody has to
-    /// look for them.
+    /// How many more repeats of the error would change the verdict. If `None`, callers need not search for repeats.
     pub fn turns_at(&self, case: &Case<'_>) -> Option<i64> {
         let more = i64::from(self.limits_for(case.message_type).same_error) - case.seen()?;
         if more <= 0 {
@@ -194,7 +180,7 @@ impl Judge {
         (decided(case) != decided(&often)).then_some(more)
     }
 
-    /// Whether a case has come up with the same error as often as makes it poison.
+    /// Whether the error has repeated often enough to count as poison.
     pub fn repeats(&self, case: &Case<'_>) -> bool {
         case.seen().is_some_and(|seen| seen >= i64::from(self.limits_for(case.message_type).same_error))
     }

@@ -1,18 +1,17 @@
-//! What the metadata of a message says about how it may be delivered. Knows JSON; knows no row.
+//! Reads a message's delivery guarantee from its metadata.
 
 use serde_json::Value;
 
-/// The schedule of an occurrence that must run at most once (facts §1.13), read from the metadata of a work row
-/// or from both places where a dead letter has some; `None` where the message may run again.
+/// Returns the schedule of an at-most-once occurrence (facts §1.13), or `None` if the message may run again. `metadata`
+/// is a work row's metadata, or an array of a dead letter's two metadata objects.
 ///
-/// Keys and the word are compared without case and dashes. To see a guarantee where there is none costs the operator a
-/// flag; to miss one would break it.
+/// Matching ignores case and dashes. A false match only costs the operator a flag, while a miss breaks the guarantee.
 pub fn at_most_once(metadata: &Value) -> Option<String> {
     let places = metadata.as_array().map_or(std::slice::from_ref(metadata), Vec::as_slice);
     let fields = || places.iter().filter_map(Value::as_object).flatten();
     let field = |name: &str| fields().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value);
     let once = match field("deliveryGuarantee")? {
-        // Through f64, for jsonb keeps 1.0 as it was written.
+        // Compare as f64, because jsonb keeps `1.0` as written.
         Value::Number(number) => number.as_f64() == Some(1.0),
         Value::String(text) => {
             text.trim() == "1" || text.replace(['-', '_', ' '], "").eq_ignore_ascii_case("AtMostOnce")

@@ -28,6 +28,7 @@ pub mod redact;
 pub mod replay;
 pub mod runbook;
 pub mod saga;
+pub mod scope;
 pub mod signature;
 pub mod sought;
 pub mod status;

@@ -1,6 +1,6 @@
-//! The orders that a list may have, and places in one that goes by time.
+//! The sort orders of lists, and positions in a list sorted by time.
 //!
-//! Where a parameter of the statement cannot reverse an order without losing the index, the order has a `.sql` file of its own.
+//! An order has its own `.sql` file if reversing it by a parameter would lose the index.
 
 use std::cmp::Reverse;
 
@@ -33,17 +33,14 @@ pub enum CandidateOrder {
     Oldest,
 }
 
-/// A place in a list by time. The two orders do not mix: places of one list have the same.
+/// A position in a list sorted by time. All positions of one list use the same variant.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum TimePlace<K> {
-    /// Newest first.
     Newest(Reverse<K>),
-    /// Oldest first.
     Oldest(K),
 }
 
 impl<K> TimePlace<K> {
-    /// The place of a key.
     pub fn of(order: TimeOrder, key: K) -> Self {
         match order {
             TimeOrder::Newest => Self::Newest(Reverse(key)),
@@ -51,14 +48,12 @@ impl<K> TimePlace<K> {
         }
     }
 
-    /// Its key.
     pub fn key(&self) -> &K {
         match self {
             Self::Newest(Reverse(key)) | Self::Oldest(key) => key,
         }
     }
 
-    /// Its order.
     pub fn order(&self) -> TimeOrder {
         match self {
             Self::Newest(_) => TimeOrder::Newest,
@@ -67,7 +62,7 @@ impl<K> TimePlace<K> {
     }
 }
 
-/// The parts of the key. In the order "oldest first" a word for that order stands before them.
+/// For "oldest first", a marker precedes the parts of the key.
 impl<K: Position> Position for TimePlace<K> {
     fn parts(&self) -> Vec<String> {
         let word = (self.order() == TimeOrder::Oldest).then(|| OLDEST.to_owned());

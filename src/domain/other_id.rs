@@ -1,4 +1,4 @@
-//! What to say of an id that is known, but as something else than was asked for: a stream where a message is meant.
+//! Explains an id of the wrong kind, such as a stream id given for a message.
 
 use uuid::Uuid;
 
@@ -11,35 +11,28 @@ use super::tools::instant::Instant;
 pub enum OtherId {
     /// A work row; one id may be in two tables.
     Message {
-        /// Where it is.
         tables: Vec<WorkTable>,
     },
-    /// A stream.
     Stream,
     /// An operation of ours.
     Operation,
-    /// A schedule.
     Schedule {
         /// The stream of its occurrences, where it has one.
         stream: Option<Uuid>,
     },
     /// An instance of the service.
     Instance {
-        /// Its host.
         host_name: String,
-        /// When it was last heard of.
         last_heartbeat_at: Instant,
-        /// Whether it is alive.
         live: bool,
     },
-    /// An event that is no work row itself; projections may have work rows for it.
+    /// An event without a work row of its own. Projections may have rows for it.
     Event {
         /// Perspective and event_work_id of each.
         items: Vec<(String, Uuid)>,
     },
-    /// A dead letter or message that operations of ours were about; both are deleted when they are done with.
+    /// A dead letter or message known from our operations. The service's rows are deleted once they are finished.
     Recorded {
-        /// The message.
         message: Uuid,
     },
 }
@@ -53,7 +46,6 @@ pub fn nowhere(id: Uuid) -> String {
 }
 
 impl OtherId {
-    /// What it is, as a word.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Message { .. } => "message",
@@ -66,7 +58,7 @@ impl OtherId {
         }
     }
 
-    /// The commands that take it; none where [`sentence`](Self::sentence) has to say more.
+    /// The commands that accept this id. Empty if [`sentence`](Self::sentence) has to explain more.
     pub fn commands(&self, id: Uuid) -> Vec<Command> {
         match self {
             Self::Message { .. } | Self::Event { .. } => vec![command!("message show {id}")],

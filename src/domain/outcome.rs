@@ -2,12 +2,11 @@
 
 use std::fmt;
 
-/// What became of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Fate {
     /// It failed for good again, and nobody has put its new dead letter back.
     DeadAgain,
-    /// It was handed to the service, which did not take it: its dead letter is held, or given up.
+    /// The service declined to recover it: its dead letter is held or given up.
     Refused,
     /// It is in its work table, and failed since.
     Failing,
@@ -23,7 +22,7 @@ pub enum Fate {
 }
 
 impl Fate {
-    /// All of them, the worst first.
+    /// Worst first.
     pub const ALL: [Self; 7] = [
         Self::DeadAgain,
         Self::Refused,
@@ -34,7 +33,7 @@ impl Fate {
         Self::Processed,
     ];
 
-    /// Whether it is not decided yet.
+    /// Whether the outcome is still open.
     pub const fn waits(self) -> bool {
         matches!(self, Self::Waiting | Self::Failing)
     }
@@ -44,7 +43,6 @@ impl Fate {
         matches!(self, Self::DeadAgain | Self::Refused | Self::Failing)
     }
 
-    /// As it is written.
     pub const fn name(self) -> &'static str {
         match self {
             Self::DeadAgain => "dead-again",
@@ -57,7 +55,7 @@ impl Fate {
         }
     }
 
-    /// As people read it.
+    /// The wording for people.
     pub const fn told(self) -> &'static str {
         match self {
             Self::DeadAgain => "died again",
@@ -79,10 +77,10 @@ impl fmt::Display for Fate {
 
 /// What is known of a message after an operation let it run.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct Seen {
-    /// It got a dead letter since that nobody has put back.
+pub struct OutcomeEvidence {
+    /// It has a new dead letter that nobody has replayed.
     pub dead: bool,
-    /// The service was asked to put it back, and has not done so: whether it still may.
+    /// Set if a recovery was requested and has not happened. True if it still may.
     pub asked: Option<bool>,
     /// Its row is in the work table.
     pub is_there: bool,
@@ -98,9 +96,10 @@ pub struct Seen {
     pub may_be_deleted: bool,
 }
 
-impl Seen {
-    /// What became of the message, and what proves it. A new dead letter counts more than anything before it. A row
-    /// counts more than other traces, which may be from an earlier run.
+impl OutcomeEvidence {
+    /// Decides the message's fate and names the evidence.
+    ///
+    /// A new dead letter outranks everything. A work row outranks other traces, which may be from an earlier run.
     pub fn fate(self) -> (Fate, Option<Evidence>) {
         match self {
             Self { dead: true, .. } => (Fate::DeadAgain, Some(Evidence::DeadLetter)),
@@ -117,10 +116,10 @@ impl Seen {
     }
 }
 
-/// What proves what became of a message.
+/// The evidence for a [`Fate`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Evidence {
-    /// A dead letter that came since, or the one that it came back from.
+    /// A new dead letter, or the one that was replayed.
     DeadLetter,
     /// Its row in the work table.
     Row,
@@ -133,7 +132,6 @@ pub enum Evidence {
 }
 
 impl Evidence {
-    /// As it is written.
     pub const fn name(self) -> &'static str {
         match self {
             Self::DeadLetter => "dead-letter",
@@ -150,8 +148,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_latest_that_is_known_counts() {
-        let all = Seen {
+    fn the_latest_evidence_wins() {
+        let all = OutcomeEvidence {
             dead: true,
             asked: None,
             is_there: true,
@@ -162,21 +160,24 @@ mod tests {
             may_be_deleted: true,
         };
         assert_eq!(all.fate(), (Fate::DeadAgain, Some(Evidence::DeadLetter)));
-        let seen = Seen { dead: false, ..all };
+        let seen = OutcomeEvidence { dead: false, ..all };
         assert_eq!(seen.fate(), (Fate::Failing, Some(Evidence::Row)));
-        let seen = Seen { failed: false, ..seen };
+        let seen = OutcomeEvidence { failed: false, ..seen };
         assert_eq!(seen.fate(), (Fate::Waiting, Some(Evidence::Row)));
-        let seen = Seen { waits: false, ..seen };
+        let seen = OutcomeEvidence { waits: false, ..seen };
         assert_eq!(seen.fate(), (Fate::Processed, Some(Evidence::Row)));
-        let seen = Seen { is_there: false, ..seen };
+        let seen = OutcomeEvidence { is_there: false, ..seen };
         assert_eq!(seen.fate(), (Fate::Processed, Some(Evidence::Event)));
-        let seen = Seen { evidence: None, ..seen };
+        let seen = OutcomeEvidence { evidence: None, ..seen };
         assert_eq!(seen.fate(), (Fate::Settled, Some(Evidence::DeadLetter)));
-        let seen = Seen { settled: false, ..seen };
+        let seen = OutcomeEvidence { settled: false, ..seen };
         assert_eq!(seen.fate(), (Fate::MaybeDeleted, None));
-        assert_eq!(Seen::default().fate(), (Fate::Settled, None));
-        let asked = Seen { asked: Some(true), ..Seen::default() };
+        assert_eq!(OutcomeEvidence::default().fate(), (Fate::Settled, None));
+        let asked = OutcomeEvidence { asked: Some(true), ..OutcomeEvidence::default() };
         assert_eq!(asked.fate(), (Fate::Waiting, Some(Evidence::DeadLetter)));
-        assert_eq!(Seen { asked: Some(false), ..asked }.fate(), (Fate::Refused, Some(Evidence::DeadLetter)));
+        assert_eq!(
+            OutcomeEvidence { asked: Some(false), ..asked }.fate(),
+            (Fate::Refused, Some(Evidence::DeadLetter))
+        );
     }
 }

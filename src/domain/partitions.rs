@@ -1,16 +1,15 @@
-//! Finds out into how many partitions a service divides its streams, by streams whose partition is known.
+//! Infers a service's partition count from streams whose partition is known.
 
-/// What the service uses where nobody set another number.
+/// The service's default.
 const USUAL: i32 = 10_000;
 
-/// The number of partitions that explains all these pairs of a stream's hash and its partition. Without streams it is
-/// the usual one; `None` where the partitions do not follow from the hashes.
+/// Finds the partition count that fits all `(hash, partition)` pairs, if any. Without pairs it is the default.
 pub fn count(streams: &[(i32, i32)]) -> Option<i32> {
     let fits = |count: i32| streams.iter().all(|(hash, partition)| hash % count == *partition);
     if fits(USUAL) {
         return Some(USUAL);
     }
-    // The hash minus the partition is a multiple of the number, and few numbers divide all of these.
+    // Each `hash - partition` is a multiple of the count, so the count divides their GCD.
     let divisor = streams.iter().fold(0, |divisor, (hash, partition)| gcd(divisor, hash - partition));
     let largest = streams.iter().map(|(_, partition)| *partition).max()?;
     (divisor > largest && streams.len() > 4 && fits(divisor)).then_some(divisor)
@@ -30,7 +29,7 @@ mod tests {
     }
 
     #[test]
-    fn the_number_shows_in_the_streams() {
+    fn the_count_is_inferred_from_streams() {
         assert_eq!(count(&shared(10_000)), Some(10_000));
         assert_eq!(count(&shared(64)), Some(64));
         assert_eq!(count(&shared(2_048)), Some(2_048));
@@ -38,7 +37,7 @@ mod tests {
     }
 
     #[test]
-    fn partitions_without_a_rule_show_none() {
+    fn inconsistent_partitions_give_no_count() {
         let mut odd = shared(64);
         odd[0].1 += 1;
         assert_eq!(count(&odd), None);

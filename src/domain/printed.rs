@@ -1,21 +1,21 @@
-//! Commands that are printed for a person to run: each is a value, and works as it is pasted.
+//! Suggested commands, printed so that they work when pasted.
 //!
-//! A sentence has it as any other value: `format!("{} shows it", command!("dlq show {id}"))`. Knows how commands are
-//! written, not which one helps.
+//! A command formats like any value: `format!("{} shows it", command!("dlq show {id}"))`.
 
 use std::ffi::OsString;
 use std::fmt;
 use std::path::Path;
 use std::sync::OnceLock;
 
-/// What this program is called. The service's own tool has the first name, too, so that this one is installed by both.
+/// The program is installed under both names, because the service's own tool also uses the first.
 pub const NAMES: [&str; 2] = ["whizbang", "whizbang-ops"];
 
 /// The name by which this run was started.
 static PROGRAM: OnceLock<&'static str> = OnceLock::new();
 
-/// From now on commands are printed with the name by which the program was started: the first word of its arguments. Under any
-/// other name than its own two it is `whizbang`. In a process that runs several commands (a test) the first one decides.
+/// Sets the program name in printed commands from `argv[0]`. An unknown name becomes `whizbang`.
+///
+/// Only the first call in a process counts, which matters in tests.
 pub fn started_as(program: Option<&OsString>) {
     let _ = PROGRAM.set(own_name(program));
 }
@@ -25,17 +25,17 @@ fn own_name(program: Option<&OsString>) -> &'static str {
     NAMES.into_iter().find(|name| file.is_some_and(|file| file == *name)).unwrap_or(NAMES[0])
 }
 
-/// What this program is called in what it prints.
+/// The program name to print.
 pub fn program() -> &'static str {
     PROGRAM.get().copied().unwrap_or(NAMES[0])
 }
 
-/// A page of help with the right name. It is all about this program, and names nothing else.
+/// Substitutes the program name in a help page. This is safe because `whizbang` means nothing else there.
 pub fn named_page(page: &str) -> String {
     page.replace("whizbang ", &format!("{} ", program()))
 }
 
-/// The commands that change something, which have to be given a reason; also by the aliases that a runbook may have.
+/// The commands that make changes and so need a reason, including aliases that a runbook may use.
 pub const CHANGES: &[&str] = &[
     "promote",
     "park",
@@ -76,19 +76,18 @@ pub const CHANGES: &[&str] = &[
     "migrate run",
 ];
 
-/// Changes that continue an operation. They take its reason where none is given.
+/// Commands that continue an operation, and default to its reason.
 const GO_ON: [&str; 3] = ["operation apply", "operation resume", "operation cancel"];
 
-/// The commands that work without a database, so that the flags of a connection mean nothing to them.
+/// Commands that need no database, and so get no connection flags.
 const WITHOUT_DATABASE: [&str; 4] = ["completions", "demo", "help", "man"];
 
-/// The connection that printed commands name; nothing where this run has none.
+/// The connection that printed commands use. Unset if this run has none.
 static CONNECTION: OnceLock<Connection> = OnceLock::new();
 
 /// Which database and services a run is about, as its flags say.
 #[derive(Clone, Debug, Default)]
 pub struct Connection {
-    /// `--profile`.
     pub profile: Option<String>,
     /// `--database-url`, where it holds no password.
     pub url: Option<String>,
@@ -96,19 +95,16 @@ pub struct Connection {
     pub secret_url: bool,
     /// `--schema`.
     pub schemas: Vec<String>,
-    /// `--all-schemas`.
     pub all_schemas: bool,
 }
 
 impl Connection {
-    /// From now on printed commands mean this connection. In a process that runs several commands (a test) the first
-    /// one decides.
+    /// Makes printed commands use this connection. Only the first call in a process counts, which matters in tests.
     pub fn adopt(self) {
         let _ = CONNECTION.set(self);
     }
 
-    /// The flags that mean it, with a blank before each. `service`: the one that a command is about, where a read
-    /// covers several.
+    /// The connection's flags, each with a leading space. `service` narrows a read of several services to one.
     fn flags(&self, service: Option<&str>) -> String {
         let schemas = match service {
             Some(service) if !service.is_empty() && (self.all_schemas || !self.schemas.is_empty()) => {
@@ -124,7 +120,7 @@ impl Connection {
     }
 }
 
-/// A word that a shell takes as one.
+/// Quotes a word for the shell, if necessary.
 pub fn quote(word: &str) -> String {
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.' | '/');
     if !word.is_empty() && word.chars().all(plain) {
@@ -134,7 +130,7 @@ pub fn quote(word: &str) -> String {
     }
 }
 
-/// A command with its arguments, see `command!`. In a sentence it stands in backquotes.
+/// A command with its arguments, displayed in backquotes. See `command!`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
     words: String,
@@ -142,21 +138,20 @@ pub struct Command {
 }
 
 impl Command {
-    /// `words`: without the program's name, and without what the connection and the reason need.
+    /// `words` excludes the program name, the connection flags and the reason placeholder.
     pub fn new(words: impl Into<String>) -> Self {
         Self { words: words.into(), service: None }
     }
 
-    /// Says which service it is about, where a read covers several.
+    /// Names the command's service, for reads that cover several.
     #[must_use]
     pub fn of<'s>(self, service: impl Into<Option<&'s str>>) -> Self {
         Self { service: service.into().map(str::to_owned), ..self }
     }
 
-    /// The whole line for a shell: with the flags by which it means the same database and service, and with a reason to
-    /// be filled in where it has to have one.
+    /// The full shell line, with the connection flags and, if required, a placeholder for the reason.
     pub fn line(&self) -> String {
-        // The reason comes last, where it is filled in.
+        // The reason goes last, where it is easy to edit.
         let words = self.words.as_str();
         let (before, given) = words.find(" --reason ").map_or((words, ""), |at| words.split_at(at));
         let alone = words.split(' ').next().is_some_and(|first| WITHOUT_DATABASE.contains(&first));
@@ -174,7 +169,7 @@ impl fmt::Display for Command {
     }
 }
 
-/// A [`Command`] to be printed, written as [`format!`] has it: `command!("dlq show {id}")`.
+/// Builds a [`Command`] with the syntax of [`format!`]: `command!("dlq show {id}")`.
 macro_rules! command {
     ($($words:tt)*) => { $crate::domain::printed::Command::new(format!($($words)*)) };
 }
@@ -217,7 +212,7 @@ mod tests {
     }
 
     #[test]
-    fn the_flags_of_a_connection_mean_it_again() {
+    fn printed_flags_reproduce_the_connection() {
         let one = Connection {
             profile: Some("a b".to_owned()),
             schemas: vec!["svc".to_owned()],

@@ -1,6 +1,6 @@
-//! What the service does by itself with a dead letter that is due, per failure reason (facts §2).
+//! The service's automatic recovery of due dead letters, per failure reason (facts §2).
 //!
-//! Knows the defaults; a service may be configured otherwise, and the pauses that a dead letter has got are in its row.
+//! These are the defaults. A service may be configured differently, and a dead letter's row has its actual delay.
 
 use std::time::Duration;
 
@@ -12,12 +12,12 @@ use super::tools::duration::exact;
 /// How often the service looks for due dead letters.
 pub const SCAN_INTERVAL: Duration = Duration::from_secs(600);
 
-/// How many due dead letters the service takes at its first scan, by how many more at each that follows, and how many at the most.
+/// The batch size of the service's first scan, its growth per scan, and its maximum.
 const FIRST_SCAN: u64 = 50;
 const SCAN_GROWTH: u64 = 200;
 const LARGEST_SCAN: u64 = 2_000;
 
-/// How long it takes until a service that has nothing else to do takes the last of `count` due dead letters.
+/// How long an idle service needs to reach the last of `count` due dead letters.
 pub fn longest_wait(count: u64) -> Duration {
     let (mut left, mut scan, mut wait) = (count, FIRST_SCAN, SCAN_INTERVAL);
     while left > scan {
@@ -37,7 +37,6 @@ const HOUR: u64 = 60 * MINUTE;
 pub enum EndState {
     /// Held for review.
     Held,
-    /// Given up for good.
     GivenUp,
 }
 
@@ -46,9 +45,8 @@ pub enum EndState {
 pub struct RecoveryPolicy {
     /// How many recoveries it tries, counted over the incarnations of a message in one generation.
     pub max_attempts: i32,
-    /// How long it waits between them.
+    /// The pause between recoveries.
     pub cooldown: Duration,
-    /// What comes after the last.
     pub end: EndState,
 }
 
@@ -75,7 +73,7 @@ pub fn policy(reason: FailureReason) -> RecoveryPolicy {
     RecoveryPolicy { max_attempts, cooldown: Duration::from_secs(cooldown), end }
 }
 
-/// How many recoveries the service tries for each reason, from number 0 on; the last entry serves all numbers after it.
+/// The recovery limits, indexed by reason. The last entry also applies to all higher numbers.
 pub fn recoveries() -> Vec<i32> {
     (0..=FailureReason::UNKNOWN.as_i32())
         .map(|reason| policy(FailureReason::from_i32(reason)).max_attempts)
@@ -85,18 +83,14 @@ pub fn recoveries() -> Vec<i32> {
 /// What the service does next with a dead letter that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PolicyStep {
-    /// Puts it back into its work table, losing what recovery loses.
+    /// Puts the message back into its work table, without the columns that recovery loses.
     Recover {
         /// Which recovery this is, from 1.
         attempt: i32,
-        /// The policy that allows it.
         policy: RecoveryPolicy,
     },
     /// Moves it to the end state.
-    End {
-        /// The policy whose recoveries are used up.
-        policy: RecoveryPolicy,
-    },
+    End { policy: RecoveryPolicy },
 }
 
 /// The step that follows `recovery_attempts` recoveries of a dead letter with this reason.

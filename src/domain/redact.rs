@@ -1,8 +1,7 @@
-//! Takes secrets and personal data out of what is shown or recorded, by the names of keys.
+//! Redacts secrets and personal data from output and records.
 //!
-//! Knows which keys are sensitive; knows nothing of where a body came from. Only names decide: a secret under a
-//! harmless name, or in prose, stays. Where it is unclear it takes out too much. Names, postal addresses and phone numbers go always,
-//! secrets by a list that can be added to.
+//! Only key names decide, so a secret under a harmless key or in prose stays. When in doubt, a value is redacted.
+//! Names, postal addresses and phone numbers are always redacted, and the list of secret keys can be extended.
 
 pub mod command_line;
 mod keys;
@@ -12,25 +11,23 @@ use serde_json::Value;
 
 use keys::KeyRules;
 
-/// Stands for what was taken out.
+/// Replaces a redacted value.
 pub const REDACTED: &str = "[redacted]";
 
 /// The names that are sensitive unless configured otherwise.
 pub const DEFAULT_KEYS: [&str; 7] = ["password", "token", "secret", "authorization", "ssn", "card", "email"];
 
-/// JSON inside a JSON string is followed this deep; what nests deeper is taken out whole.
+/// The maximum depth of JSON embedded in strings. Anything deeper is redacted whole.
 const MAX_EMBEDDED: usize = 8;
 
-/// Where a value stands.
 #[derive(Clone, Copy, Default)]
 struct Place {
-    /// In so many strings that hold JSON.
+    /// The number of enclosing JSON strings.
     embedded: usize,
     /// In an object about a person.
     of_person: bool,
 }
 
-/// Takes out the values of sensitive keys.
 #[derive(Clone, Debug)]
 pub struct Redactor {
     rules: KeyRules,
@@ -51,15 +48,13 @@ impl Redactor {
         Self { rules: KeyRules::new(keys) }
     }
 
-    /// Whether the value of `key` is taken out.
     pub fn is_sensitive(&self, key: &str) -> bool {
         self.rules.matches(key) || personal::matches(key, false)
     }
 
-    /// Replaces what is sensitive by [`REDACTED`], null apart, and says how many values that were.
+    /// Replaces sensitive values other than null with [`REDACTED`], and returns their number.
     ///
-    /// Looks into strings that hold JSON themselves, and knows pairs such as `{"name": "Authorization",
-    /// "value": ".."}`.
+    /// Also handles JSON embedded in strings, and pairs such as `{"name": "Authorization", "value": ".."}`.
     pub fn redact(&self, value: &mut Value) -> usize {
         self.redact_at(value, Place::default())
     }
@@ -76,7 +71,7 @@ impl Redactor {
                     .map(|(key, value)| {
                         let pair_value =
                             is_pair && ["value", "values"].iter().any(|name| key.eq_ignore_ascii_case(name));
-                        // Whether there is an address is no address.
+                        // A boolean such as `hasAddress` is not personal data.
                         let personal = !value.is_boolean() && personal::matches(key, place.of_person)
                             || personal::is_about_person(key, false) && holds_name(value);
                         if pair_value || personal || self.rules.matches(key) {
@@ -94,7 +89,7 @@ impl Redactor {
         }
     }
 
-    /// A broker body may be JSON that is kept as a string. It stays as it was written unless something is hit.
+    /// Redacts JSON stored as a string, such as a broker body. The text is only rewritten if something matches.
     fn redact_embedded(&self, text: &mut String, place: Place) -> usize {
         if !text.trim_start().starts_with(['{', '[', '"']) {
             return 0;
@@ -117,7 +112,7 @@ impl Redactor {
     }
 }
 
-/// Whether what stands for a person is a name: `"driver": "Maria Lopez"`. One word may be an id or a role.
+/// Whether a value looks like a name, as in `"driver": "Maria Lopez"`. A single word may be an id or a role.
 fn holds_name(value: &Value) -> bool {
     match value {
         Value::String(text) => text.trim().contains(' ') && !text.trim_start().starts_with(['{', '[']),
@@ -146,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn values_of_sensitive_keys_go_whatever_they_are() {
+    fn sensitive_values_of_any_type_are_redacted() {
         assert_eq!(
             redacted(
                 json!({"Password": "x", "card": {"number": 1}, "emails": ["a"], "ssn": 5, "orderId": 7})
@@ -161,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_that_stands_for_a_person_goes_and_an_id_stays() {
+    fn personal_names_are_redacted_but_ids_are_not() {
         assert_eq!(
             redacted(json!({"driver": "Maria Lopez", "passengers": ["Maria Lopez"], "customer": "C-17"})),
             json!({"driver": REDACTED, "passengers": REDACTED, "customer": "C-17"})
@@ -193,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn json_that_cannot_be_followed_goes_whole_where_it_names_a_sensitive_key() {
+    fn unparsable_json_with_a_sensitive_key_is_redacted_whole() {
         assert_eq!(redacted(json!(r#"{"password":"hunter2""#)), json!(REDACTED));
         assert_eq!(redacted(json!(r#"{"order":"#)), json!(r#"{"order":"#));
         let mut deep = json!({"password": "hunter2"}).to_string();
@@ -206,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn the_count_and_the_list_are_the_caller_s() {
+    fn the_caller_chooses_the_keys_and_gets_a_count() {
         let redactor = Redactor::new(["iban"]);
         let mut value = json!({"iban": "DE1", "customerIban": "DE2", "password": "kept"});
         assert_eq!(redactor.redact(&mut value), 2);
@@ -214,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn who_a_person_is_goes_whole_and_what_the_message_is_about_stays() {
+    fn personal_data_is_redacted_and_business_data_stays() {
         let body = json!({
             "orderId": 7, "productName": "Lamp", "tenantName": "acme", "phoneNumberConfirmed": true,
             "customer": {"id": "C-1", "name": "Maria", "tier": {"name": "gold"}, "profile": {"name": "Maria"}},
@@ -230,7 +225,7 @@ mod tests {
                 "deliveryAddress": REDACTED,
             })
         );
-        // Cut off, so that it cannot be followed.
+        // Truncated, so it cannot be parsed.
         assert_eq!(redacted(json!(r#"{"customer":{"name":"Maria"#)), json!(REDACTED));
         assert_eq!(redacted(json!(r#"{"postCode":"12345"#)), json!(REDACTED));
     }

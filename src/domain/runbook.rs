@@ -1,4 +1,4 @@
-//! Runbooks: commands one after the other, each under conditions on what came before. Knows no process and no file.
+//! Runbooks: sequences of commands, each with conditions on the results of earlier ones.
 
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,11 +13,9 @@ use crate::error::ExitStatus;
 /// A list of commands for one database, as a file gives it.
 #[derive(Clone, Debug)]
 pub struct Runbook {
-    /// What its lock and its record call it.
+    /// Used for the lock and in the record.
     pub name: String,
-    /// Why its changes are made.
     pub reason: Option<String>,
-    /// Their ticket.
     pub ticket: Option<String>,
     /// Whether its changes are made without asking.
     pub yes: bool,
@@ -25,28 +23,26 @@ pub struct Runbook {
     pub steps: Vec<Step>,
 }
 
-/// One command.
 #[derive(Clone, Debug)]
 pub struct Step {
-    /// What conditions and reports call it.
+    /// Used in conditions and reports.
     pub name: String,
     /// The words of the command, without the program's name.
     pub run: Vec<String>,
-    /// What has to hold for it to run: all of them.
+    /// The step runs only if all of these hold.
     pub when: Vec<Condition>,
-    /// Exit codes that are no failure, besides 0.
+    /// Exit codes besides 0 that count as success.
     pub allow: BTreeSet<u8>,
-    /// Whether items that were skipped are no failure.
+    /// Whether skipped items count as success.
     pub allow_skipped: bool,
-    /// How long it may take.
     pub timeout: Option<Duration>,
-    /// Whether it reports in JSON; otherwise what it prints is not looked into.
+    /// Whether the command reports in JSON. Other output is not parsed.
     pub reports: bool,
 }
 
 impl Step {
-    /// Whether what it came to is no failure.
-    pub fn allows(&self, ran: &Ran) -> bool {
+    /// Whether this result counts as success.
+    pub fn allows(&self, ran: &StepOutput) -> bool {
         ran.exit == 0 || self.allow.contains(&ran.exit) || (self.allow_skipped && ran.only_skipped())
     }
 }
@@ -54,9 +50,8 @@ impl Step {
 /// A condition on the result of an earlier step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Condition {
-    /// The earlier step.
     pub step: String,
-    /// Its exit code is one of these; empty: any.
+    /// The accepted exit codes. Empty accepts any.
     pub exit: BTreeSet<u8>,
     /// How many rows it reported.
     pub rows: Option<Comparison>,
@@ -64,18 +59,15 @@ pub struct Condition {
     pub summary: BTreeMap<String, Comparison>,
 }
 
-/// What a step came to that was run.
 #[derive(Clone, Debug, Default)]
-pub struct Ran {
-    /// Its exit code.
+pub struct StepOutput {
     pub exit: u8,
     /// The rows of its report; `None` where it made none.
     pub rows: Option<i64>,
-    /// The summary of its report.
     pub summary: Map<String, Value>,
 }
 
-impl Ran {
+impl StepOutput {
     /// Whether the only problem is that it skipped items: all of them (exit code 6) or some (3).
     pub fn only_skipped(&self) -> bool {
         let number = |key: &str| self.summary.get(key).and_then(Value::as_i64);
@@ -86,7 +78,7 @@ impl Ran {
 }
 
 impl Condition {
-    /// What a dry run tells about the change: how many items it is about, and nothing about how it ends.
+    /// Keeps only what a dry run can predict: the number of items, but not their outcome.
     pub fn of_preview(&self) -> Self {
         let matched = self.summary.iter().filter(|(key, _)| *key == "matched");
         Self {
@@ -97,12 +89,10 @@ impl Condition {
         }
     }
 
-    /// Whether the condition holds. `ran` is the step that it names. No condition holds for a step that was not run,
-    /// which is `None`.
+    /// Evaluates the condition on the named step's output. It is false if that step did not run (`None`).
     ///
-    /// # Errors
-    /// What the step did not report. A missing answer is neither yes nor no.
-    pub fn holds(&self, ran: Option<&Ran>) -> Result<bool, String> {
+    /// Fails if the step did not report a required value, because a missing answer is neither yes nor no.
+    pub fn holds(&self, ran: Option<&StepOutput>) -> Result<bool, String> {
         let Some(ran) = ran else { return Ok(false) };
         if !self.exit.is_empty() && !self.exit.contains(&ran.exit) {
             return Ok(false);
@@ -136,13 +126,12 @@ impl Condition {
 /// A comparison with a whole number: `>0`, `<=10`, `!=3`, `=5` or `5`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Comparison {
-    /// How it has to compare: what may come out.
+    /// Whether less, equal and greater are accepted.
     allowed: (bool, bool, bool),
     number: i64,
 }
 
 impl Comparison {
-    /// Whether it holds for a number.
     pub fn holds(self, number: i64) -> bool {
         let (less, equal, greater) = self.allowed;
         match number.cmp(&self.number) {
@@ -152,7 +141,6 @@ impl Comparison {
         }
     }
 
-    /// Equal to a number.
     pub const fn equal_to(number: i64) -> Self {
         Self { allowed: (false, true, false), number }
     }
@@ -162,7 +150,7 @@ impl FromStr for Comparison {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        // The longer ones first, for they begin with the shorter.
+        // Longer operators first, because the shorter ones are their prefixes.
         const SIGNS: [(&str, (bool, bool, bool)); 7] = [
             (">=", (false, true, true)),
             ("<=", (true, true, false)),
@@ -184,21 +172,18 @@ impl FromStr for Comparison {
     }
 }
 
-/// What became of a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StepResult {
-    /// It ran, and its exit code is no failure.
+    /// The step ran and ended with an allowed exit code.
     Done,
     /// One of its conditions did not hold.
     Skipped,
-    /// It failed.
     Failed,
-    /// An earlier one failed.
+    /// An earlier step failed.
     NotRun,
 }
 
 impl StepResult {
-    /// As a stable word.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Done => "done",
@@ -215,9 +200,10 @@ impl fmt::Display for StepResult {
     }
 }
 
-/// The exit code of a runbook for the exit code of a step: 0 where that is allowed. The codes of `check` mean other things
-/// than ours, and a code that is not ours (a signal) tells nothing: both are a failure without a code of its own.
-pub fn exit_of(step: &Step, ran: &Ran) -> ExitStatus {
+/// Maps a step's exit code to the runbook's. An allowed code becomes 0.
+///
+/// The codes of `check` have other meanings, and foreign codes (a signal) have none, so both become a general failure.
+pub fn exit_of(step: &Step, ran: &StepOutput) -> ExitStatus {
     if step.allows(ran) {
         return ExitStatus::Ok;
     }
@@ -229,7 +215,7 @@ pub fn exit_of(step: &Step, ran: &Ran) -> ExitStatus {
     }
 }
 
-/// From bad to good: what somebody has to look at first comes first.
+/// Exit codes, the most urgent first.
 const WORST_FIRST: [ExitStatus; 17] = [
     ExitStatus::Bug,
     ExitStatus::Audit,
@@ -250,7 +236,7 @@ const WORST_FIRST: [ExitStatus; 17] = [
     ExitStatus::Ok,
 ];
 
-/// The worst of some exit codes; 0 of none.
+/// The worst of the exit codes, or 0 if there are none.
 pub fn worst(all: impl IntoIterator<Item = ExitStatus>) -> ExitStatus {
     let rank = |status: &ExitStatus| WORST_FIRST.iter().position(|one| one == status);
     all.into_iter().min_by_key(rank).unwrap_or(ExitStatus::Ok)
@@ -308,9 +294,9 @@ mod tests {
     }
 
     #[test]
-    fn a_condition_holds_where_all_of_it_does() {
+    fn a_condition_holds_if_all_its_parts_do() {
         let summary = json!({"matched": 3, "skipped": 0, "name": "x"});
-        let ran = Ran { exit: 3, rows: Some(2), summary: summary.as_object().cloned().unwrap() };
+        let ran = StepOutput { exit: 3, rows: Some(2), summary: summary.as_object().cloned().unwrap() };
         for (condition, expected) in [
             (condition(&[], None, &[]), true),
             (condition(&[3, 0], None, &[]), true),
@@ -326,9 +312,12 @@ mod tests {
     }
 
     #[test]
-    fn what_a_step_did_not_tell_is_no_answer() {
-        let ran =
-            Ran { exit: 0, rows: None, summary: json!({"done": 1, "x": "y"}).as_object().cloned().unwrap() };
+    fn a_condition_on_an_unreported_value_is_an_error() {
+        let ran = StepOutput {
+            exit: 0,
+            rows: None,
+            summary: json!({"done": 1, "x": "y"}).as_object().cloned().unwrap(),
+        };
         assert!(condition(&[], Some(">0"), &[]).holds(Some(&ran)).unwrap_err().contains("made no report"));
         let unknown = condition(&[], None, &[("x", ">0")]).holds(Some(&ran)).unwrap_err();
         assert!(unknown.contains("no number `x` (its numbers: done)"), "{unknown}");
@@ -346,7 +335,7 @@ mod tests {
             ("check", &[][..], 2, ExitStatus::Failed),
             ("check", &[1][..], 1, ExitStatus::Ok),
         ] {
-            let ran = Ran { exit, ..Ran::default() };
+            let ran = StepOutput { exit, ..StepOutput::default() };
             assert_eq!(exit_of(&step(&[run], allow), &ran), expected, "{run} {exit}");
         }
     }
@@ -362,7 +351,7 @@ mod tests {
             (6, json!({}), false),
             (8, json!({"skipped": 2}), false),
         ] {
-            let ran = Ran { exit, rows: None, summary: summary.as_object().cloned().unwrap() };
+            let ran = StepOutput { exit, rows: None, summary: summary.as_object().cloned().unwrap() };
             assert_eq!(step.allows(&ran), allowed, "{exit} {summary}");
         }
     }

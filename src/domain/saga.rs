@@ -1,7 +1,7 @@
-//! Sagas: how the configuration defines a kind of them, and how far one has come.
+//! Sagas: their configured definition and their progress.
 //!
-//! A service keeps its sagas in tables of its own, so all that is known of them comes from a configured query. Any of
-//! its columns but the id may be missing, and what a missing one would tell is unknown.
+//! A service keeps sagas in its own tables, so everything comes from a configured query. Only the id column is
+//! required, and whatever depends on a missing column is unknown.
 
 pub mod call;
 pub mod closed;
@@ -25,27 +25,26 @@ pub use self::row::{Row, Saga};
 /// A kind of saga, as `[saga.NAME]` of the configuration defines it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Definition {
-    /// Its name.
     pub name: String,
     /// The query that yields its sagas, a row each.
     pub query: String,
-    /// How long each query of it may take; `None`: as long as any other statement.
+    /// The time limit of each query. `None` uses the general statement timeout.
     pub timeout: Option<Duration>,
     /// The states in which a saga has ended.
     pub terminal: Vec<String>,
-    /// Those of the terminal states that are a success; empty: it is not known which are.
+    /// The terminal states that mean success. Empty if that is unknown.
     pub succeeded: Vec<String>,
-    /// The states in which what was done is being undone.
+    /// The states in which compensation is under way.
     pub compensating: Vec<String>,
-    /// The states in which undoing failed; not terminal, for something is left to do.
+    /// The states in which compensation failed. They are not terminal, because work remains.
     pub compensation_failed: Vec<String>,
-    /// The states that are not an end, but that a saga never leaves by itself.
+    /// Non-terminal states that a saga never leaves by itself.
     pub dead_end: Vec<String>,
     /// How long a saga may take from its start, where its row names no deadline.
     pub sla: Option<Duration>,
     /// How long a saga may go without progress.
     pub no_progress: Option<Duration>,
-    /// How its messages are told; `None`: not at all.
+    /// How to find a saga's messages, if that is possible.
     pub messages: Option<Messages>,
     /// A query (`$1`: the saga's id) that yields its steps.
     pub steps: Option<String>,
@@ -53,22 +52,22 @@ pub struct Definition {
     pub expected_steps: Vec<String>,
     /// The questions to its participants.
     pub probes: Vec<Probe>,
-    /// What is to be done about a saga past its deadline; `None`: what the invariants that it violates say.
+    /// How to repair an overdue saga. `None` uses the policy of the invariants that it violates.
     pub repair: Option<RepairPolicy>,
     /// How long a saga is left alone after its deadline, and how long a repair may take to show its effect.
     pub settle: Duration,
-    /// What undoes a saga.
+    /// The call that undoes a saga.
     pub compensate: Option<Call>,
-    /// What brings a saga to its good end.
+    /// The call that finishes a saga successfully.
     pub complete: Option<Call>,
 }
 
 /// Which messages belong to a saga.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Messages {
-    /// Those of the stream whose id is the saga's.
+    /// Messages whose stream id is the saga's id.
     Stream,
-    /// Those with the saga's id at this place in their metadata; keys from the outermost, never empty.
+    /// Messages with the saga's id at this metadata path, which is never empty.
     Metadata(Vec<String>),
 }
 
@@ -91,27 +90,21 @@ impl FromStr for Messages {
     }
 }
 
-/// Where a saga stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Standing {
-    /// On its way.
     Running,
-    /// What was done is being undone.
     Compensating,
     /// Undoing failed, and something is left to do.
     CompensationFailed,
-    /// At its end, which is a good one.
     Succeeded,
-    /// At its end, which is no good one.
     Failed,
-    /// At its end; whether it is a good one is not known.
+    /// Ended with an unknown outcome.
     Ended,
     /// Neither its state nor the column `terminal` tells.
     Unknown,
 }
 
 impl Standing {
-    /// Every standing.
     pub const ALL: [Self; 7] = [
         Self::Running,
         Self::Compensating,
@@ -152,8 +145,9 @@ impl fmt::Display for Standing {
 }
 
 impl Definition {
-    /// Where a saga of this definition stands. What its row says in `terminal` goes before the list of terminal states;
-    /// a state in which undoing failed is never an end, whatever the row says.
+    /// Classifies a saga.
+    ///
+    /// The row's `terminal` column overrides the list of terminal states, but a failed compensation is never terminal.
     pub fn standing(&self, saga: &Saga) -> Standing {
         let state = saga.state.as_deref();
         let is_in = |states: &[String]| state.is_some_and(|state| states.iter().any(|known| known == state));
@@ -234,7 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn messages_are_told_by_the_stream_or_a_place_in_the_metadata() {
+    fn messages_are_matched_by_stream_or_metadata_path() {
         assert_eq!("stream".parse(), Ok(Messages::Stream));
         let path = |keys: &[&str]| Messages::Metadata(keys.iter().map(|&key| key.to_owned()).collect());
         assert_eq!("metadata.saga.id".parse(), Ok(path(&["saga", "id"])));

@@ -1,7 +1,7 @@
-//! Error signature: one short value for errors that are the same but for ids, numbers and names in them.
+//! Error signatures: one short value for .NET errors that differ only in ids, numbers and names.
 //!
-//! Knows how .NET writes an exception; knows no row. The value is stored in reports and audit records, so the rules
-//! of a version never change: a change of rules is a new [`VERSION`], and the tests pin values.
+//! Signatures are stored in reports and audit records, so any change to the rules needs a new [`VERSION`]. The tests
+//! pin the values.
 
 mod exception;
 mod scrub;
@@ -17,21 +17,21 @@ use exception::Exception;
 /// The version of the rules, part of what is hashed.
 pub const VERSION: u8 = 1;
 
-/// Looked at from the beginning of a long text, and as much from its end.
+/// How many bytes are read from each end of a long text.
 const WINDOW: usize = 64 * 1024;
-/// What stands between the worker's own words and the last error of the row (facts §3.1), by era.
+/// The separators, by era, between the worker's own text and the row's last error (facts §3.1).
 const LAST_ERROR: [&str; 2] = [" — last error: ", ", last error: "];
-/// Frames that take part.
+/// How many stack frames are hashed.
 const FRAMES: usize = 3;
 
 /// The signature of an error: 16 hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ErrorSignature(u64);
 
-/// The signature of an error text; `None` where it says nothing.
+/// Computes the signature of an error text, or `None` if the text is blank.
 ///
-/// Made of the innermost exception's type and scrubbed message and the three innermost frames of application code.
-/// Where the text repeats a row's last error, only that counts, so that a work row and its dead letter agree.
+/// It covers the innermost exception's type and scrubbed message, and the three innermost application frames. If the
+/// text quotes a row's last error, only that counts, so that a work row and its dead letter agree.
 pub fn signature(text: &str) -> Option<ErrorSignature> {
     let window = window(last_error(text));
     let exception = Exception::parse(&window);
@@ -60,12 +60,12 @@ pub fn normalized(text: &str) -> String {
     headline(&Exception::parse(&window(last_error(text))))
 }
 
-/// A sentence with placeholders for the ids, numbers and quoted texts in it, by which those that say the same are one.
+/// Replaces ids, numbers and quoted text with placeholders, so that similar sentences can be grouped.
 pub fn masked(sentence: &str) -> String {
     scrub::scrub(sentence)
 }
 
-/// The type of the innermost exception, as it stands in the text; all texts of a signature name the same.
+/// The type of the innermost exception, which is the same for all texts with one signature.
 pub fn exception_type(text: &str) -> Option<String> {
     Exception::parse(&window(last_error(text))).kind.map(str::to_owned)
 }
@@ -81,8 +81,7 @@ pub fn exception_types(text: &str) -> Vec<&str> {
     types
 }
 
-/// The messages of the exceptions in an error text, the innermost first, without their frames. A text that is no
-/// exception is given whole.
+/// The exception messages without their frames, innermost first. Text that is not an exception is returned whole.
 pub fn told(text: &str) -> Vec<&str> {
     exception::chain(beginning(last_error(text))).into_iter().map(|found| found.message).collect()
 }
@@ -122,7 +121,7 @@ fn window(text: &str) -> std::borrow::Cow<'_, str> {
     let boundary =
         |from: usize| (from..text.len()).find(|at| text.is_char_boundary(*at)).unwrap_or(text.len());
     let (head, tail) = (&text[..boundary(WINDOW)], &text[boundary(text.len() - WINDOW)..]);
-    // The first line of the tail is cut somewhere.
+    // Drop the tail's first line, which is incomplete.
     let tail = tail.split_once('\n').map_or("", |(_, lines)| lines);
     format!("{head}\n{tail}").into()
 }
@@ -133,7 +132,6 @@ impl fmt::Display for ErrorSignature {
     }
 }
 
-/// Not 16 hexadecimal digits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("not an error signature; it has 16 hexadecimal digits")]
 pub struct InvalidSignature;

@@ -1,30 +1,27 @@
-//! A text that somebody looks for inside of messages and errors, and the place where a message has it.
+//! Searches for text in errors and message envelopes (facts §3.6), and locates the match.
 //!
-//! Knows how an envelope is made (facts §3.6) and how PostgreSQL writes a regular expression; knows no table. Letters of
-//! either case are the same, and a number is found as a whole: `4711` is no part of `14711`.
+//! The search ignores case, and numbers only match whole: `4711` does not match `14711`.
 
 use serde_json::Value;
 use uuid::Uuid;
 
 use super::tools::json_path::path_text;
 
-/// A text that is looked for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Sought {
+pub struct SearchText {
     text: String,
     lower: String,
 }
 
-/// Where a message has the text.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Found {
+pub struct TextMatch {
     /// The place, as `--where` takes it: `payload.orderNumber`.
     pub path: String,
-    /// The whole value at that place, if it is nothing but the text and `--where` can find it.
+    /// The value at that path, if it matches in full and `--where` can find it.
     pub value: Option<String>,
 }
 
-/// Stands in the place of an envelope, with the event that a projection was about.
+/// The key that holds a projection's event in place of an envelope.
 const EVENT: &str = "event";
 
 /// A document of a message.
@@ -34,36 +31,34 @@ pub enum Document {
     Envelope,
     /// The payload itself, as the event store keeps it.
     Payload,
-    /// The metadata.
     Metadata,
     /// The scope: tenant and user.
     Scope,
 }
 
-impl Sought {
-    /// The text without the blanks around it; `None` where nothing is left, or what no text of PostgreSQL holds.
+impl SearchText {
+    /// Trims the text. Returns `None` if it is blank or PostgreSQL cannot store it.
     pub fn new(text: &str) -> Option<Self> {
         let text = text.trim();
         let usable = !text.is_empty() && !text.contains('\0');
         usable.then(|| Self { text: text.to_owned(), lower: text.to_lowercase() })
     }
 
-    /// As it was typed.
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// The id that it is, if it is one.
+    /// The text as a UUID, if it is one.
     pub fn id(&self) -> Option<Uuid> {
         Uuid::try_parse(&self.text).ok()
     }
 
-    /// What finds it with `~*`.
+    /// The pattern for `~*`.
     pub fn pattern(&self) -> String {
         self.whole(&self.text)
     }
 
-    /// What finds it with `~*` in a document that is written as JSON.
+    /// The pattern for `~*` on serialized JSON.
     pub fn pattern_in_json(&self) -> String {
         let written = Value::from(self.text.as_str()).to_string();
         self.whole(&written[1..written.len() - 1])
@@ -81,7 +76,6 @@ impl Sought {
         pattern + if digit(self.text.chars().next_back()) { "([^0-9]|$)" } else { "" }
     }
 
-    /// Whether a text has it.
     pub fn is_in(&self, text: &str) -> bool {
         let text = text.to_lowercase();
         let digit = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
@@ -92,17 +86,17 @@ impl Sought {
         })
     }
 
-    /// The first place where a document has the text. Places that hold nothing else come before others.
-    pub fn place(&self, document: Document, value: &Value) -> Option<Found> {
+    /// Finds the first match in a document, preferring values that match in full.
+    pub fn place(&self, document: Document, value: &Value) -> Option<TextMatch> {
         let mut found = Vec::new();
         self.look(value, &mut Vec::new(), &mut found);
         found
             .into_iter()
             .filter_map(|(path, value)| {
-                // The event of a dead letter stands in the event store, where `--where` does not look.
+                // A dead letter's event is in the event store, which `--where` does not search.
                 let of_event = document == Document::Envelope && path.first().is_some_and(|key| key == EVENT);
                 let value = value.filter(|_| !of_event);
-                Some(Found { path: path_text(&named(document, path)?), value })
+                Some(TextMatch { path: path_text(&named(document, path)?), value })
             })
             .min_by_key(|found| found.value.is_none())
     }
@@ -122,7 +116,7 @@ impl Sought {
             leaf => {
                 let text = leaf.as_str().map_or_else(|| leaf.to_string(), str::to_owned);
                 let alone = text.to_lowercase() == self.lower;
-                // A short number may stand in an id or a time by chance. Such places do not count.
+                // Ignore chance matches of a short number inside an id or a time.
                 let by_chance = || Uuid::try_parse(&text).is_ok() || is_time(&text);
                 if alone || self.is_in(&text) && !by_chance() {
                     found.push((path.clone(), alone.then_some(text)));
@@ -136,14 +130,14 @@ fn is_time(text: &str) -> bool {
     text.len() >= "2026-12-22T22:00:00".len() && text.parse::<super::tools::time_input::TypedTime>().is_ok()
 }
 
-/// The path as `--where` takes it; `None` for what repeats what another place says.
+/// The path in `--where` syntax, or `None` if it only duplicates another place.
 fn named(document: Document, path: Vec<String>) -> Option<Vec<String>> {
     let below = |name: &str, path: &[String]| [&[name.to_owned()], path].concat();
     let keys: Vec<&str> = path.iter().map(String::as_str).collect();
     Some(match (document, keys.as_slice()) {
         (Document::Envelope, ["p", ..]) => below("payload", &path[1..]),
         (Document::Envelope, ["h", _, "sc", "v", "Sc", ..]) => below("scope", &path[5..]),
-        // The ids of the message itself, of its stream and of its service are columns, or of no use to anybody.
+        // The message, stream and service ids are either columns already or not useful.
         (Document::Envelope, ["id" | "sid", ..]) => return None,
         (Document::Envelope, [EVENT, ..]) => path,
         (Document::Envelope, _) => below("body", &path),
@@ -158,8 +152,8 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn sought(text: &str) -> Sought {
-        Sought::new(text).unwrap()
+    fn sought(text: &str) -> SearchText {
+        SearchText::new(text).unwrap()
     }
 
     #[test]
@@ -179,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn the_place_is_one_that_where_takes() {
+    fn the_path_of_a_match_works_with_the_where_flag() {
         let envelope = json!({
             "id": "01890000-4711-7000-8000-000000000000",
             "h": [{"ts": "2026-12-22T22:00:00.4711Z", "sc": {"v": {"Sc": {"t": "acme"}}}}],
@@ -201,10 +195,10 @@ mod tests {
     }
 
     #[test]
-    fn what_somebody_types_is_no_pattern() {
+    fn search_text_is_matched_literally() {
         assert_eq!(sought("a.b*").pattern(), r"a\.b\*");
         assert_eq!(sought("7\"").pattern_in_json(), "(^|[^0-9])7\\\\\\\"");
         assert_eq!(sought("47").pattern(), "(^|[^0-9])47([^0-9]|$)");
-        assert_eq!(Sought::new(" \t"), None);
+        assert_eq!(SearchText::new(" \t"), None);
     }
 }

@@ -1,5 +1,5 @@
-//! State columns as the service numbers them: status bits of a work row, recovery status and disposition of a
-//! dead letter (facts §2). Knows numbers and names only, no rule about what follows from a state.
+//! The service's state columns: a work row's status bits, and a dead letter's recovery status and disposition (facts
+//! §2).
 
 use std::fmt;
 
@@ -14,12 +14,6 @@ pub struct MessageStatus(i32);
 const BITS: [(i32, &str); 4] = [(1, "stored"), (2, "event-stored"), (4, "published"), (32_768, "failed")];
 
 impl MessageStatus {
-    /// The message was stored.
-    pub const STORED: Self = Self(1);
-    /// Its event was appended to the event store.
-    pub const EVENT_STORED: Self = Self(2);
-    /// It was handed to the transport.
-    pub const PUBLISHED: Self = Self(4);
     /// A failure was reported. Alone it does not stop a claim.
     pub const FAILED: Self = Self(32_768);
 
@@ -28,7 +22,6 @@ impl MessageStatus {
         Self(bits)
     }
 
-    /// The bits as stored.
     pub const fn bits(self) -> i32 {
         self.0
     }
@@ -38,7 +31,6 @@ impl MessageStatus {
         self.0 & other.0 == other.0
     }
 
-    /// Whether a failure was reported.
     pub const fn is_failed(self) -> bool {
         self.contains(Self::FAILED)
     }
@@ -100,7 +92,7 @@ impl RecoveryStatus {
     pub const RECOVERED: Self = Self(3);
     /// 4: given up for good.
     pub const GIVEN_UP: Self = Self(4);
-    /// No status of the service's, but of filters: neither recovered, nor given up, nor held by an operator.
+    /// Only for filters, never stored: not recovered, not given up, and not held by an operator.
     pub const UNDECIDED: Self = Self(-1);
 }
 
@@ -117,11 +109,11 @@ static DISPOSITION_NAMES: Names = Names {
 numbered!(Disposition, DISPOSITION_NAMES);
 
 impl Disposition {
-    /// 0: no operator said anything.
+    /// 0: no operator decision.
     pub const NONE: Self = Self(0);
     /// 1: no function reads it.
     pub const RETRY_NOW: Self = Self(1);
-    /// 2: held, also over a deploy.
+    /// 2: held, even across deploys.
     pub const HOLD_INDEFINITELY: Self = Self(2);
     /// 3: not fetched for recovery any more.
     pub const MARK_PERMANENTLY_FAILED: Self = Self(3);
@@ -175,7 +167,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_shown_can_be_read(number: i32) {
+        fn display_and_parse_round_trip(number: i32) {
             let status = RecoveryStatus::from_i32(number);
             prop_assert_eq!(status.to_string().parse(), Ok(status));
             let disposition = Disposition::from_i32(number);

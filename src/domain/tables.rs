@@ -1,4 +1,4 @@
-//! The three work tables, and where a dead letter came from. Knows their names, no column of theirs.
+//! The names of the three work tables and of the sources of dead letters.
 
 use std::fmt;
 
@@ -67,7 +67,6 @@ pub enum SourceTable {
 }
 
 impl SourceTable {
-    /// All of them.
     pub const ALL: [Self; 4] = [Self::Outbox, Self::Inbox, Self::Perspective, Self::Broker];
 
     /// The short name, as in JSON and flags.
@@ -132,7 +131,7 @@ impl fmt::Display for SourceTable {
     }
 }
 
-/// `outbox`, `inbox`, `perspective`, `broker`, or the text that stands there instead.
+/// The short name of a source table, or the stored text if it is unknown.
 pub fn table_name(source_table: &str) -> String {
     SourceTable::from_wh_name(source_table)
         .map_or_else(|| source_table.to_owned(), |table| table.name().to_owned())

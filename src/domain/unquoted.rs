@@ -1,23 +1,24 @@
-//! A reason that lost its quotes: a shell gives its first word alone to `--reason`, and the others stand where ids do.
+//! Detects an unquoted reason. The shell passes only its first word to `--reason`, and the rest look like ids.
 
 use super::printed::quote;
 use super::tools::ids::parse_uuid;
 use crate::error::Error;
 
-/// The error for `--reason customer called`, where `called` was taken for an id or a command: `is_wrong` tells whether a word
-/// means nothing where it stands.
+/// Builds the error for `--reason customer called`, where `called` was taken for an id or a command.
+///
+/// `is_wrong` says whether a word is invalid in its position.
 pub fn reason(argv: &[String], is_wrong: impl Fn(&str) -> bool) -> Option<Error> {
     let at = argv.iter().position(|word| word == "--reason" || word.starts_with("--reason="))?;
     let (first, behind) = match argv[at].strip_prefix("--reason=") {
         Some(first) => (first, &argv[at + 1..]),
         None => argv[at + 1..].split_first().map(|(first, behind)| (first.as_str(), behind))?,
     };
-    // Ids may stand there as a list or as a file.
+    // Ids may be given as a list or as a file.
     let has_id = |word: &str| word.split([',', ';', '|', ' ', '\n']).any(|part| parse_uuid(part).is_ok());
     let is_lost = |word: &&str| !word.starts_with(['-', '@']) && !has_id(word);
     let lost: Vec<&str> = behind.iter().map(String::as_str).take_while(is_lost).collect();
     let wrong = lost.first().filter(|word| !first.contains(char::is_whitespace) && is_wrong(word))?;
-    // An id that is cut short has digits, and is told of as such.
+    // A word with digits is probably a truncated id, which has its own error.
     if wrong.contains(|letter: char| letter.is_ascii_digit()) {
         return None;
     }
@@ -33,7 +34,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_words_behind_a_reason_of_one_word_belong_to_it() {
+    fn only_words_after_a_one_word_reason_count_as_unquoted() {
         const ID: &str = "01980c7e-3f5a-7c11-8a2b-0123456789ab";
         let told = |line: &[&str]| {
             let argv: Vec<String> = line.iter().map(|word| (*word).to_owned()).collect();

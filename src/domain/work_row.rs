@@ -11,11 +11,9 @@ use super::tools::instant::Instant;
 /// A row of a work table, without its body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkRow {
-    /// The table.
     pub table: WorkTable,
     /// The message id; event_work_id for a perspective event.
     pub message_id: Uuid,
-    /// The stream; `None` for a row without one.
     pub stream_id: Option<Uuid>,
     /// The message type; `None` for a perspective event, which has none.
     pub message_type: Option<String>,
@@ -27,27 +25,24 @@ pub struct WorkRow {
     pub perspective_name: Option<String>,
     /// The event a perspective event is about.
     pub event_id: Option<Uuid>,
-    /// Status bits.
     pub status: MessageStatus,
     /// Claims so far (facts §3.3).
     pub attempts: i32,
     /// Reported failures of a perspective event, where the schema counts them (facts §1.4).
     pub failures: Option<i32>,
-    /// The last error; cut after some kilobytes.
+    /// The last error, truncated to a few kilobytes.
     pub error: Option<String>,
     /// The reason; `None` where the table allows none.
     pub failure_reason: Option<FailureReason>,
-    /// Who holds it.
+    /// The lease holder.
     pub instance_id: Option<Uuid>,
-    /// Until when.
     pub lease_expiry: Option<Instant>,
-    /// Not before; infinity when parked.
+    /// The earliest time for a claim. Infinity when parked.
     pub scheduled_for: Option<Instant>,
     /// created_at, or received_at of an inbox row.
     pub created_at: Instant,
-    /// When it was finished, in debug mode, where finished rows stay.
+    /// Only set in debug mode, which keeps finished rows.
     pub processed_at: Option<Instant>,
-    /// The partition.
     pub partition_number: Option<i32>,
     /// Waits for the coalesce worker (facts §1.1).
     pub coalesce_group: Option<String>,
@@ -58,8 +53,7 @@ pub struct WorkRow {
 }
 
 impl WorkRow {
-    /// What the decision to dead-letter counts: failures where the schema counts them, else attempts
-    /// (facts §1.4).
+    /// The count that decides dead-lettering: failures if the schema has them, else attempts (facts §1.4).
     pub fn tries(&self) -> i32 {
         self.failures.unwrap_or(self.attempts)
     }
@@ -74,7 +68,6 @@ impl WorkRow {
         self.scheduled_for == Some(Instant::Infinity)
     }
 
-    /// What it is doing at `now`.
     pub fn state(&self, now: Instant) -> WorkState {
         match self.scheduled_for {
             _ if self.processed_at.is_some() => WorkState::Done,
@@ -87,14 +80,13 @@ impl WorkRow {
         }
     }
 
-    /// Leased by anyone and the lease not run out at `now`. One without an end never runs out: no claim
-    /// takes such a row (facts §4).
+    /// Whether the row has an unexpired lease. A lease without an expiry lasts for ever (facts §4).
     pub fn leased(&self, now: Instant) -> bool {
         self.instance_id.is_some() && self.lease_expiry.is_none_or(|expiry| expiry >= now)
     }
 }
 
-/// What a work row is doing: the first of these that holds.
+/// The state of a work row. The first variant that applies wins.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WorkState {
     /// Finished, and kept in debug mode.
@@ -114,7 +106,6 @@ pub enum WorkState {
 }
 
 impl WorkState {
-    /// As a word: `waiting`, `leased`, `retrying`, `scheduled`, `parked`, `coalescing`, `done`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Done => "done",

@@ -1,4 +1,4 @@
-//! Numbers on the command line that have a least value.
+//! A parser for numeric flags that have a minimum.
 
 use std::fmt::Display;
 use std::str::FromStr;

@@ -1,4 +1,4 @@
-//! Filter flags: of commands on dead letters, and of commands on work rows.
+//! Filter flags for dead letters and work rows.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use crate::domain::tools::json_path::WhereClause;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
 
-// What may be asked of dead letters and work rows alike. All conditions hold, and a repeated one takes any of its values.
+// Filters shared by dead letters and work rows. Different flags combine with AND, repeated values with OR.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 pub struct MessageFlags {
@@ -70,24 +70,24 @@ pub struct MessageFlags {
     conditions: Vec<WhereClause>,
 }
 
-/// The conditions that are given, by their flags, for the record.
-type Given = Map<String, Value>;
+/// The given conditions, keyed by flag name, for the record.
+type Conditions = Map<String, Value>;
 
-fn all<T: ToString>(given: &mut Given, flag: &str, values: &[T]) {
+fn all<T: ToString>(given: &mut Conditions, flag: &str, values: &[T]) {
     if !values.is_empty() {
         given.insert(flag.to_owned(), values.iter().map(ToString::to_string).collect());
     }
 }
 
-fn one<T: Into<Value>>(given: &mut Given, flag: &str, value: Option<T>) {
+fn one<T: Into<Value>>(given: &mut Conditions, flag: &str, value: Option<T>) {
     if let Some(value) = value {
         given.insert(flag.to_owned(), value.into());
     }
 }
 
 impl MessageFlags {
-    fn given(&self) -> Given {
-        let mut given = Given::new();
+    fn given(&self) -> Conditions {
+        let mut given = Conditions::new();
         all(&mut given, "failure-reason", &self.failure_reasons);
         all(&mut given, "type", &self.message_types);
         all(&mut given, "destination", &self.destinations);
@@ -105,11 +105,11 @@ impl MessageFlags {
         given
     }
 
-    /// The flags whose conditions hold for everything: of the values of one flag any will do.
-    fn idle(&self) -> Vec<&'static str> {
+    /// The flags that match everything. One catch-all value is enough, because values combine with OR.
+    fn catch_alls(&self) -> Vec<&'static str> {
         let all = |globs: &[Glob]| globs.iter().any(Glob::matches_all);
         let any_error = |text: &String| text.trim_matches(['^', '$', '.', '*']).is_empty();
-        let idle = [
+        let catch_alls = [
             ("type", all(&self.message_types)),
             ("destination", all(&self.destinations)),
             ("perspective", all(&self.perspectives)),
@@ -117,7 +117,7 @@ impl MessageFlags {
             ("error-matches", self.error_matches.iter().any(any_error)),
             ("attempts", self.attempts.is_some_and(|of| of.least.unwrap_or(0) <= 0 && of.most.is_none())),
         ];
-        idle.into_iter().filter_map(|(flag, idle)| idle.then_some(flag)).collect()
+        catch_alls.into_iter().filter_map(|(flag, catch_alls)| catch_alls.then_some(flag)).collect()
     }
 
     fn filter(self, settings: &Settings) -> Result<MessageFilter> {
@@ -144,7 +144,6 @@ impl MessageFlags {
     }
 }
 
-// Which dead letters.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 pub struct DeadLetterFlags {
@@ -161,8 +160,9 @@ pub struct DeadLetterFlags {
     generations: Vec<String>,
 }
 
-/// The conditions as they are typed, each after a blank, without those of the flag `but`: a repeated one takes any of its values.
-fn typed(tables: Vec<&str>, given: &Given, but: Option<&str>) -> String {
+/// Formats the conditions as flags, each with a leading space. `but` is omitted, because repeating a flag would widen
+/// it.
+fn typed(tables: Vec<&str>, given: &Conditions, but: Option<&str>) -> String {
     let other = |flag: &str| but.is_none_or(|but| but.strip_prefix("--") != Some(flag));
     let tables = tables.into_iter().filter(|_| other("table")).map(|table| format!(" --table {table}"));
     let given = given.iter().filter(|(flag, _)| other(flag));
@@ -185,29 +185,25 @@ fn typed(tables: Vec<&str>, given: &Given, but: Option<&str>) -> String {
 }
 
 impl DeadLetterFlags {
-    /// The conditions as they are typed, but for those of one flag, for a command on the same dead letters.
+    /// Formats all flags except `but`, for a suggested command on the same dead letters.
     pub fn typed(&self, but: Option<&str>) -> String {
         typed(self.tables.iter().map(|table| table.name()).collect(), &self.given(), but)
     }
 
-    /// The conditions besides the table, by their flags.
-    pub fn given(&self) -> Given {
+    /// All conditions except the table.
+    pub fn given(&self) -> Conditions {
         let mut given = self.messages.given();
         all(&mut given, "status", &self.statuses);
         all(&mut given, "generation", &self.generations);
         given
     }
 
-    /// Whether the conditions besides the table can leave anything out.
+    /// Whether any condition other than the table can exclude rows.
     pub fn narrows(&self) -> bool {
-        let idle = self.messages.idle();
-        self.given().keys().any(|flag| !idle.contains(&flag.as_str()))
+        let catch_alls = self.messages.catch_alls();
+        self.given().keys().any(|flag| !catch_alls.contains(&flag.as_str()))
     }
 
-    /// The filter; the settings say how errors are judged.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read; configuration (78) for a verdict where the file with the rules cannot be read.
     pub fn filter(self, settings: &Settings) -> Result<DeadLetterFilter> {
         Ok(DeadLetterFilter {
             messages: self.messages.filter(settings)?,
@@ -218,7 +214,7 @@ impl DeadLetterFlags {
     }
 }
 
-// Which unprocessed work rows.
+// Filters for unprocessed work rows.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 pub struct WorkFlags {
@@ -239,13 +235,13 @@ pub struct WorkFlags {
 }
 
 impl WorkFlags {
-    /// The conditions as they are typed, but for those of one flag, for a command on the same rows.
+    /// Formats all flags except `but`, for a suggested command on the same rows.
     pub fn typed(&self, but: Option<&str>) -> String {
         typed(self.tables.iter().map(|table| table.name()).collect(), &self.given(), but)
     }
 
-    /// The conditions besides the table, by their flags.
-    pub fn given(&self) -> Given {
+    /// All conditions except the table.
+    pub fn given(&self) -> Conditions {
         let mut given = self.messages.given();
         all(&mut given, "handler", &self.handlers);
         one(&mut given, "min-attempts", self.min_attempts);
@@ -253,18 +249,14 @@ impl WorkFlags {
         given
     }
 
-    /// Whether the conditions besides the table can leave anything out.
+    /// Whether any condition other than the table can exclude rows.
     pub fn narrows(&self) -> bool {
-        let mut idle = self.messages.idle();
-        idle.extend(self.handlers.iter().any(Glob::matches_all).then_some("handler"));
-        idle.extend((self.min_attempts == Some(0)).then_some("min-attempts"));
-        self.given().keys().any(|flag| !idle.contains(&flag.as_str()))
+        let mut catch_alls = self.messages.catch_alls();
+        catch_alls.extend(self.handlers.iter().any(Glob::matches_all).then_some("handler"));
+        catch_alls.extend((self.min_attempts == Some(0)).then_some("min-attempts"));
+        self.given().keys().any(|flag| !catch_alls.contains(&flag.as_str()))
     }
 
-    /// The filter; the settings say how errors are judged.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read; configuration (78) for a verdict where the file with the rules cannot be read.
     pub fn filter(self, settings: &Settings) -> Result<WorkFilter> {
         let mut messages = self.messages.filter(settings)?;
         if self.min_attempts.is_some() {
@@ -279,10 +271,8 @@ impl WorkFlags {
     }
 }
 
-/// Who judges where these verdicts are asked for.
-///
-/// # Errors
-/// Configuration (78) when any is, and the file that may have rules of its own cannot be read.
+/// Returns the judge for a filter. Filtering by verdict fails if the configuration file is unreadable, because it may
+/// contain rules.
 pub fn judge_for(verdicts: &[Verdict], settings: &Settings) -> Result<Arc<Judge>> {
     let judge = match verdicts {
         [] => settings.judge.shown(),

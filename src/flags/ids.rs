@@ -13,10 +13,9 @@ use crate::input::ids::{IdList, Malformed};
 use crate::input::records::unreadable;
 use crate::ui::Console;
 
-/// Lines without an id that are named.
-const TOLD: usize = 5;
+/// How many malformed lines are reported individually.
+const MAX_REPORTED_LINES: usize = 5;
 
-// The ids a command works on.
 #[derive(Args, Clone, Debug)]
 pub struct IdArgs {
     /// Ids; `-` reads them from standard input, `@FILE` from a file
@@ -24,9 +23,9 @@ pub struct IdArgs {
     pub ids: Vec<String>,
 }
 
-/// The exit code of a command that shows what ids lead to, by the rule of the changes: 3 where some ids are known and some
-/// are not, 6 where none is. `status` is what the report by itself gives, and stays where every id is known or
-/// `--fail-if-empty` asked for 4.
+/// The exit code of a command that looks up ids. As for changes, it is 3 if only some ids are known and 6 if none are.
+///
+/// The report's own `status` is kept if all ids are known, or if `--fail-if-empty` made it 4.
 pub fn status_of_shown(status: ExitStatus, any_known: bool, any_unknown: bool) -> ExitStatus {
     match (status, any_known, any_unknown) {
         (ExitStatus::Ok, true, true) => ExitStatus::Partial,
@@ -35,20 +34,17 @@ pub fn status_of_shown(status: ExitStatus, any_known: bool, any_unknown: bool) -
     }
 }
 
-/// Ids as they were given.
 #[derive(Clone, Debug, Default)]
 pub struct NamedIds {
     /// Each id once, in the order of the first mention.
     pub ids: Vec<Uuid>,
-    /// What was given but is no id, escaped for display.
+    /// Input that is not an id, escaped for display.
     pub malformed: Vec<String>,
 }
 
 impl IdArgs {
-    /// Reads the ids; tells about duplicates, and which lines hold something else.
-    ///
-    /// # Errors
-    /// Usage when nothing was given (an empty text is none), when nothing given is an id, or when a text cannot be read.
+    /// Reads the ids, and reports duplicates and malformed lines. Fails if no valid id was given, except that an empty
+    /// file or pipe is fine.
     pub fn read(&self, console: &mut Console) -> Result<NamedIds> {
         let (mut list, mut has_text) = (IdList::default(), false);
         for id in &self.ids {
@@ -63,7 +59,7 @@ impl IdArgs {
         }
         let wrong = std::mem::take(&mut list.malformed);
         let (ids, duplicates) = list.distinct();
-        // A list that found nothing is no mistake of the command that it feeds.
+        // An empty result from the previous command in a pipe is not an error.
         if ids.is_empty() && wrong.is_empty() && has_text {
             console.note("no ids were read: nothing to do");
             return Ok(NamedIds::default());
@@ -89,10 +85,7 @@ impl IdArgs {
     }
 }
 
-/// The text that stands for ids: standard input for `-`, a file for `@FILE`. With the name that refusals call it by.
-///
-/// # Errors
-/// Usage where the file cannot be read.
+/// Opens standard input for `-` or a file for `@FILE`, along with a name for error messages.
 pub fn text_of<'c>(
     argument: &'c str,
     console: &'c mut Console,
@@ -110,7 +103,7 @@ pub fn text_of<'c>(
 
 fn warn_of_lines(wrong: &[Malformed], console: &mut Console) {
     let mut lines = wrong.iter().filter_map(|wrong| Some((wrong.line?, &wrong.word)));
-    for (line, word) in lines.by_ref().take(TOLD) {
+    for (line, word) in lines.by_ref().take(MAX_REPORTED_LINES) {
         console.warn(&match word.as_str() {
             "" => format!("line {line} holds no id"),
             word => format!("line {line} holds what is no id: '{word}'"),
@@ -122,7 +115,7 @@ fn warn_of_lines(wrong: &[Malformed], console: &mut Console) {
     }
 }
 
-/// A word as reports name it; a row without one by its line.
+/// Identifies malformed input by its text, or by its line if it has no text.
 fn shown(wrong: Malformed) -> String {
     match wrong.line {
         Some(line) if wrong.word.is_empty() => format!("line {line}"),

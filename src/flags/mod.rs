@@ -1,4 +1,4 @@
-//! What several commands take from their arguments: ids, filters, times, and why a change is made.
+//! Flags shared by several commands: ids, filters, times, and the reason for a change.
 
 pub mod at_least;
 pub mod filters;

@@ -1,5 +1,6 @@
-//! Times on the command line: one that has to come, fixed once at the server's clock, so that plan, change and
-//! record agree; and bounds on age, which go by that clock too.
+//! Times on the command line, resolved against the server's clock.
+//!
+//! A future time is resolved only once, so that the plan, the change and the record agree.
 
 use std::cell::OnceCell;
 
@@ -10,7 +11,7 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::tools::time_input::parse_coming_time;
 use crate::error::{Error, Result};
 
-/// A time that may be given and has to come.
+/// An optional time that must be in the future.
 #[derive(Debug)]
 pub struct Moment {
     flag: &'static str,
@@ -20,26 +21,19 @@ pub struct Moment {
 }
 
 impl Moment {
-    /// None given.
     pub fn none() -> Self {
         Self { flag: "", text: None, instead: "", at: OnceCell::new() }
     }
 
-    /// The value of `flag`. `instead`: the hint for a time that has passed.
-    ///
-    /// # Errors
-    /// Usage when it is no time.
+    /// Validates the value of `flag`. `instead` is the hint to show if the time has passed.
     pub fn new(flag: &'static str, text: Option<String>, instead: &'static str) -> Result<Self> {
         let moment = Self { flag, text, instead, at: OnceCell::new() };
-        // Any clock does for finding out whether it is a time at all.
+        // Any clock will do for a syntax check.
         moment.parse(Instant::from_unix_micros(0))?;
         Ok(moment)
     }
 
-    /// Fixes it at the server's clock the first time; gives it.
-    ///
-    /// # Errors
-    /// Usage when it is not to come.
+    /// Resolves the time on the first call and reuses it afterwards. Fails if it is not in the future.
     pub fn fix(&self, now: Instant) -> Result<Option<Instant>> {
         if let Some(at) = self.at.get() {
             return Ok(Some(*at));
@@ -51,12 +45,12 @@ impl Moment {
         Ok(Some(*self.at.get_or_init(|| at)))
     }
 
-    /// As it was fixed; `None` when none was given.
+    /// The resolved time, if there is one.
     pub fn at(&self) -> Option<Instant> {
         self.at.get().copied()
     }
 
-    /// As it is recorded: the time, or before it is fixed the text that was given.
+    /// The value to record: the resolved time, or the original text if it is not resolved yet.
     pub fn recorded(&self) -> Value {
         self.at().map_or_else(|| json!(self.text), |at| json!(at))
     }
@@ -68,10 +62,7 @@ impl Moment {
     }
 }
 
-/// The value of `flag` as a bound on age.
-///
-/// # Errors
-/// Usage when it is neither a time nor a duration.
+/// Parses a time or duration as an age limit.
 pub fn bound(flag: &str, text: Option<String>) -> Result<Option<Bound>> {
     let Some(text) = text else { return Ok(None) };
     let bound = Bound::parse(&text).map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;

@@ -1,4 +1,4 @@
-//! Values that have names and numbers, on the command line: shells complete the names, any number is taken too.
+//! Flag values that are given by name or by number. Shells complete the names.
 
 use std::ffi::OsStr;
 use std::fmt::Display;
@@ -8,7 +8,7 @@ use std::str::FromStr;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::{Arg, Command};
 
-/// Reads a value as its type does, and offers `names` to shells.
+/// Parses a `T`, and offers `names` for completion.
 #[derive(Clone, Debug)]
 pub struct NamedValue<T> {
     names: Vec<&'static str>,
@@ -16,7 +16,6 @@ pub struct NamedValue<T> {
 }
 
 impl<T> NamedValue<T> {
-    /// With these names to offer.
     pub fn new(names: impl Iterator<Item = &'static str>) -> Self {
         Self { names: names.collect(), value: PhantomData }
     }

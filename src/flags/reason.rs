@@ -5,7 +5,6 @@ use clap::Args;
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 
-// Flags of every change.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Change")]
 pub struct ChangeFlags {
@@ -32,27 +31,23 @@ pub struct ChangeFlags {
     pub allow_unknown_schema: bool,
 }
 
-/// The reason and the ticket, checked.
+/// A validated reason and ticket.
 #[derive(Clone, Debug)]
 pub struct ActionReason {
-    /// Why; not empty, one line.
+    /// One non-empty line.
     pub reason: String,
-    /// The ticket.
     pub ticket: Option<String>,
 }
 
 impl ChangeFlags {
-    /// The reason from the flag, or else from the environment of the incident.
-    ///
-    /// # Errors
-    /// Usage when there is none, or when a text has control characters.
+    /// Takes the reason from the flag or the environment. Fails if it is missing or contains control characters.
     pub fn action_reason(
         &self,
         fallback_reason: Option<String>,
         fallback_ticket: Option<String>,
     ) -> Result<ActionReason> {
         let given = self.reason.as_deref().or(fallback_reason.as_deref()).map(str::trim);
-        // Who only looks need not say why.
+        // A dry run needs no reason.
         let reason = given.unwrap_or(if self.dry_run { "dry run" } else { "" });
         if !reason.is_empty() && reason.chars().all(|letter| letter == '.') {
             return Err(Error::usage(format!("'{reason}' stands for a reason"))

@@ -1,13 +1,11 @@
-//! The examples, from the file that people edit.
+//! Reads the examples from `examples.txt`.
 
 /// A command line that can be pasted, and what it is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Example {
     /// The command that it is an example of, such as `dlq list`.
     pub command: &'static str,
-    /// What it is for.
     pub purpose: &'static str,
-    /// The whole line.
     pub line: &'static str,
 }
 

@@ -7,7 +7,7 @@ use super::page::by_heading;
 use super::{Length, WIDTH, heading};
 use crate::view::wrap;
 
-/// What somebody needs who was woken: first to see, then to act.
+/// The commands an on-call engineer needs: first to investigate, then to act.
 const INCIDENT: [(&str, &[&str]); 2] = [
     (
         "See",
@@ -25,7 +25,7 @@ const INCIDENT: [(&str, &[&str]); 2] = [
     ("Act", &["retry", "replay", "park", "promote", "undo"]),
 ];
 
-/// Every command by what it is about; one that is not named here stands under "Others".
+/// All commands by topic. Any that are missing here appear under "Others".
 const ALL: [(&str, &[&str]); 5] = [
     (
         "See what is wrong",
@@ -59,7 +59,7 @@ Try it out:         whizbang demo          (needs no database of yours)\n",
     text + &by_heading(&flags)
 }
 
-/// A command by its words, with what it is for.
+/// Returns a command's name and summary.
 fn line(program: &Command, path: &str) -> Option<(String, String)> {
     let command = path.split(' ').try_fold(program, |above, word| above.find_subcommand(word))?;
     Some((path.to_owned(), command.get_about().map(ToString::to_string).unwrap_or_default()))

@@ -6,12 +6,12 @@ use super::examples::examples;
 use super::{WIDTH, heading};
 use crate::view::wrap;
 
-/// Where the texts begin, unless the flags are shorter.
+/// The column where descriptions start, unless all flags are shorter.
 const COLUMN: usize = 26;
-/// A command with so few flags of its own shows all of them.
+/// A command with at most this many flags shows all of them.
 const FEW: usize = 8;
 /// The flags of changes that everybody needs.
-const OF_CHANGES: [&str; 3] = ["reason", "dry_run", "yes"];
+const BASIC_CHANGE_FLAGS: [&str; 3] = ["reason", "dry_run", "yes"];
 
 /// The arguments and flags that are the command's own.
 pub(super) fn own(command: &Command) -> Vec<&Arg> {
@@ -19,12 +19,13 @@ pub(super) fn own(command: &Command) -> Vec<&Arg> {
     command.get_arguments().filter(own).collect()
 }
 
-/// `--help` and `--version`, which need no words.
+/// `--help` and `--version`, which need no explanation.
 pub(super) fn is_of_clap(arg: &Arg) -> bool {
     matches!(arg.get_id().as_str(), "help" | "version")
 }
 
-/// The flags that people use: all where they are few, else the arguments, what the examples use, and what every change needs.
+/// Picks the flags for short help: all if there are few, otherwise the arguments, the flags used in examples, and the
+/// basic change flags.
 pub(super) fn everyday<'c>(path: &str, own: &[&'c Arg]) -> Vec<&'c Arg> {
     let lines: Vec<&str> = examples().filter(|example| example.command == path).map(|one| one.line).collect();
     let in_example = |arg: &Arg| {
@@ -35,7 +36,7 @@ pub(super) fn everyday<'c>(path: &str, own: &[&'c Arg]) -> Vec<&'c Arg> {
         own.len() <= FEW
             || arg.is_positional()
             || in_example(arg)
-            || OF_CHANGES.contains(&arg.get_id().as_str())
+            || BASIC_CHANGE_FLAGS.contains(&arg.get_id().as_str())
     };
     own.iter().filter(used).copied().collect()
 }
@@ -45,22 +46,22 @@ pub(super) fn section(title: &str, flags: &[&Arg]) -> String {
     if flags.is_empty() {
         return String::new();
     }
-    let lines: Vec<(String, String)> = flags.iter().map(|arg| (name(arg), told(arg))).collect();
+    let lines: Vec<(String, String)> = flags.iter().map(|arg| (name(arg), description(arg))).collect();
     format!("\n{}\n{}", heading(title), table(&lines))
 }
 
-/// Names with their texts beside them; a name that is too long has its text below.
+/// Lays out names and descriptions in two columns. A long name pushes its description to the next line.
 pub(super) fn table(lines: &[(String, String)]) -> String {
     let widest = lines.iter().map(|(name, _)| name.len()).filter(|width| *width <= COLUMN - 4).max();
     let column = widest.unwrap_or(COLUMN - 4) + 4;
     let mut text = String::new();
-    for (name, told) in lines {
+    for (name, description) in lines {
         let mut begun = format!("  {name}");
         if begun.len() + 2 > column {
             text.push_str(&format!("{begun}\n"));
             begun.clear();
         }
-        for line in wrap(told, WIDTH - column) {
+        for line in wrap(description, WIDTH - column) {
             text.push_str(&format!("{begun:column$}{line}\n"));
             begun.clear();
         }
@@ -88,8 +89,8 @@ fn name(arg: &Arg) -> String {
     if arg.get_action().takes_values() { format!("{flag} {}", value()) } else { flag }
 }
 
-fn told(arg: &Arg) -> String {
-    let mut told = arg.get_help().map(ToString::to_string).unwrap_or_default();
+fn description(arg: &Arg) -> String {
+    let mut description = arg.get_help().map(ToString::to_string).unwrap_or_default();
     let values: Vec<String> = arg
         .get_possible_values()
         .iter()
@@ -97,11 +98,11 @@ fn told(arg: &Arg) -> String {
         .map(|value| value.get_name().to_owned())
         .collect();
     if arg.get_action().takes_values() && !arg.is_hide_possible_values_set() && !values.is_empty() {
-        told.push_str(&format!(": {}", values.join(", ")));
+        description.push_str(&format!(": {}", values.join(", ")));
     }
     let defaults: Vec<_> = arg.get_default_values().iter().map(|value| value.to_string_lossy()).collect();
     if arg.get_action().takes_values() && !arg.is_hide_default_value_set() && !defaults.is_empty() {
-        told.push_str(&format!(" [default: {}]", defaults.join(", ")));
+        description.push_str(&format!(" [default: {}]", defaults.join(", ")));
     }
-    told
+    description
 }

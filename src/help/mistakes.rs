@@ -1,4 +1,4 @@
-//! What is wrong with a command line, in plain words, and what was probably meant.
+//! Explains command-line errors in plain words, and suggests corrections.
 
 use std::error::Error as _;
 
@@ -9,7 +9,6 @@ use crate::domain::printed::{self, command, quote};
 use crate::domain::tools::ids::MalformedId;
 use crate::error::Error;
 
-/// What clap found wrong.
 pub fn explain(program: &Command, error: &clap::Error) -> Error {
     explained(program, error).unwrap_or_else(|| {
         let text = error.to_string();
@@ -18,7 +17,7 @@ pub fn explain(program: &Command, error: &clap::Error) -> Error {
     })
 }
 
-/// `None` for what clap says well enough itself.
+/// Returns `None` if clap's own message is good enough.
 fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
     let one = |kind| texts(error, kind).into_iter().next();
     let command = command(error);
@@ -87,14 +86,14 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
     })
 }
 
-/// The command that the error is about, `whizbang dlq list`: what its usage begins with.
+/// Extracts the command, such as `whizbang dlq list`, from the error's usage line.
 fn command(error: &clap::Error) -> String {
     let usage = match error.get(ContextKind::Usage) {
         Some(ContextValue::StyledStr(usage)) => usage.to_string(),
         _ => String::new(),
     };
     let usage = usage.trim_start_matches("Usage:").trim();
-    // The first word is what the program's file is called.
+    // Skip the name of the executable.
     let words = usage.split_whitespace().skip(1);
     let words = words.take_while(|word| word.starts_with(|c: char| c.is_ascii_lowercase()));
     [printed::program()].into_iter().chain(words).collect::<Vec<_>>().join(" ")
@@ -113,14 +112,14 @@ fn plain(argument: &str) -> String {
     argument.replace(['<', '>'], "").replace("...", "..")
 }
 
-/// `--reason` of that, `NAME` of `[NAME]...`.
+/// Reduces `--reason <TEXT>` to `--reason`, and `[NAME]...` to `NAME`.
 fn name(argument: &str) -> String {
     let name = argument.split(' ').next().unwrap_or_default();
     name.trim_matches(['<', '>', '[', ']', '.']).to_owned()
 }
 
-/// Commands of `above` whose letters are those of the word in another order: `dql` for `dlq`. Clap finds the other slips, but of
-/// so short a word not this one.
+/// Finds subcommands of `above` that are anagrams of `word`, such as `dlq` for `dql`. Clap misses this typo in short
+/// words.
 fn misspelt(program: &Command, above: &str, word: &str, found: &mut Vec<String>) {
     let letters = |word: &str| {
         let mut letters: Vec<char> = word.chars().collect();
@@ -132,7 +131,7 @@ fn misspelt(program: &Command, above: &str, word: &str, found: &mut Vec<String>)
     found.extend(below.filter(|name| letters(name) == letters(word)).map(|name| format!("`{above} {name}`")));
 }
 
-/// Commands below others that are called so.
+/// Finds nested subcommands called `name`.
 fn elsewhere(above: &Command, name: &str, path: &str, found: &mut Vec<String>) {
     for below in above.get_subcommands() {
         let path = format!("{path} {}", below.get_name());

@@ -29,20 +29,15 @@ pub struct Help {
     command: Vec<String>,
 }
 
-/// How much of a command a page tells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Length {
     /// What it does, examples, and the flags that people use.
     Short,
-    /// Everything.
     Long,
 }
 
 impl Help {
     /// Prints the page of a command, as `--help` does.
-    ///
-    /// # Errors
-    /// Usage when there is no such command; output (74).
     pub fn run(&self, console: &mut Console, program: &mut Command) -> Result<ExitStatus> {
         let words: Vec<&str> = self.command.iter().map(String::as_str).collect();
         let text = match words.as_slice() {
@@ -69,7 +64,6 @@ impl Help {
     }
 }
 
-/// What stands over a section.
 fn heading(title: &str) -> String {
     let bold = Style::new().bold();
     format!("{bold}{title}:{bold:#}")
@@ -83,21 +77,20 @@ fn unknown(words: &[&str], known: usize) -> Error {
     })
 }
 
-/// The program with these pages instead of clap's own, for a command line that asks for help. `may_be_asked` tells the names
-/// that stand in that line: only their commands get pages.
+/// Replaces clap's help with our pages. Only commands whose names pass `may_be_asked` are rendered.
 pub fn with_pages(program: Command, may_be_asked: impl Fn(&str) -> bool) -> Command {
     let (short, long) = (first::page(&program, Length::Short), first::page(&program, Length::Long));
-    give(program, short, long, &may_be_asked)
+    attach(program, short, long, &may_be_asked)
 }
 
-/// clap knows which of the two is asked for, and of which command.
-fn give(command: Command, short: String, long: String, may_be_asked: &dyn Fn(&str) -> bool) -> Command {
+/// Attaches both pages, and leaves it to clap to pick one.
+fn attach(command: Command, short: String, long: String, may_be_asked: &dyn Fn(&str) -> bool) -> Command {
     let command = command.help_template("{before-help}").before_help(short).before_long_help(long);
     command.mut_subcommands(|mut below| {
         if !std::iter::once(below.get_name()).chain(below.get_all_aliases()).any(may_be_asked) {
             return below;
         }
         let (short, long) = (page::page(&mut below, Length::Short), page::page(&mut below, Length::Long));
-        give(below, short, long, may_be_asked)
+        attach(below, short, long, may_be_asked)
     })
 }

@@ -7,10 +7,10 @@ use super::flags::{everyday, own, section, table};
 use super::{Length, WIDTH, heading};
 use crate::view::wrap;
 
-/// The flags that every command takes stand on the first page alone.
+/// Global flags are listed only on the first page.
 const OF_EVERY_COMMAND: &str = "Flags of every command (output, connection, time limits): whizbang --help";
 
-/// The page of a command that was built.
+/// Renders the page of a command, which must already be built.
 pub(super) fn page(command: &mut Command, length: Length) -> String {
     let usage = command.render_usage().to_string();
     let usage = format!("{} {}", heading("Usage"), usage.trim_start_matches("Usage:").trim());
@@ -29,7 +29,7 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
     let mut shown_of = Vec::new();
     let examples: String = examples()
         .filter(|example| match is_noun {
-            // Of a noun the first examples of its first commands.
+            // A noun shows the first examples of its first subcommands.
             true => {
                 let below = example.command.strip_prefix(path).is_some_and(|below| below.starts_with(' '));
                 let is_first = !shown_of.contains(&example.command);
@@ -68,7 +68,7 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
         Length::Short if more.is_empty() => "\n".to_owned(),
         Length::Short => format!("\n{} more flags: {whole} --help\n", more.len()),
     };
-    // What a command has to say besides, such as the format of a file.
+    // Extra help, such as a file format.
     let after = match length {
         Length::Short => None,
         Length::Long => command.get_after_long_help().map(|after| {
@@ -83,7 +83,7 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
     text + &rest + &after.unwrap_or_default() + OF_EVERY_COMMAND + "\n"
 }
 
-/// Flags under the headings that they have, in the order in which these come first.
+/// Groups flags by heading, in order of first appearance.
 pub(super) fn by_heading(flags: &[&Arg]) -> String {
     let mut headings: Vec<Option<&str>> = Vec::new();
     for flag in flags {

@@ -1,6 +1,6 @@
-//! Amounts as people and spreadsheets write them: with a decimal point or comma, and with marks between thousands.
+//! Parses amounts with a decimal point or comma and optional thousands separators.
 //!
-//! `1.228` is two amounts. Which of them is meant shows the rest of the column, or who asks says it.
+//! `1.228` is ambiguous. Either the rest of the column or the user has to settle it.
 
 use clap::ValueEnum;
 
@@ -8,14 +8,14 @@ use crate::domain::tools::amount::{Amount, InvalidAmount};
 
 /// What parts the whole from its fraction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum Mark {
+pub enum DecimalMark {
     /// `1,228.98`
     Point,
     /// `1.228,98`
     Comma,
 }
 
-impl Mark {
+impl DecimalMark {
     const fn sign(self) -> char {
         match self {
             Self::Point => '.',
@@ -30,7 +30,6 @@ impl Mark {
         }
     }
 
-    /// `decimal comma`
     pub const fn name(self) -> &'static str {
         match self {
             Self::Point => "decimal point",
@@ -39,11 +38,7 @@ impl Mark {
     }
 }
 
-/// Reads an amount that has this mark.
-///
-/// # Errors
-/// What is wrong with it.
-pub fn parse(text: &str, mark: Mark) -> Result<Amount, InvalidAmount> {
+pub fn parse(text: &str, mark: DecimalMark) -> Result<Amount, InvalidAmount> {
     let text = text.trim();
     let (sign, unsigned) = match text.strip_prefix(['-', '\u{2212}']) {
         Some(rest) => ("-", rest),
@@ -51,14 +46,14 @@ pub fn parse(text: &str, mark: Mark) -> Result<Amount, InvalidAmount> {
     };
     let (whole, part) = unsigned.split_once(mark.sign()).unwrap_or((unsigned, ""));
     let whole = without_groups(whole, mark.other().sign()).ok_or(InvalidAmount::NotDecimal)?;
-    // What follows is one whole text of digits, so that no second sign gets in.
+    // Allow only digits in the fraction, so that a second sign cannot slip in.
     if part.contains(|c: char| !c.is_ascii_digit()) {
         return Err(InvalidAmount::NotDecimal);
     }
     format!("{sign}{whole}.{part}").parse()
 }
 
-/// The digits of a whole number, which may stand in groups: of three, and in India of two before the last three.
+/// Removes group separators. Groups have three digits; in Indian notation, all but the last have two.
 fn without_groups(whole: &str, mark: char) -> Option<String> {
     let between =
         |c: &char| *c == mark || matches!(c, '\'' | '\u{2019}' | ' ' | '\u{a0}' | '\u{202f}' | '\u{2009}');
@@ -76,28 +71,23 @@ fn without_groups(whole: &str, mark: char) -> Option<String> {
 /// A column of amounts, all with the same mark.
 #[derive(Clone, Debug, Default)]
 pub struct Column {
-    /// The first lines that can be read with one of the marks only.
+    /// For each decimal mark, the first line that parses only with that mark.
     only: [Option<u64>; 2],
-    /// The first that is another amount with each mark.
+    /// The first ambiguous amount and its line.
     open: Option<(u64, String)>,
 }
 
-/// What a column shows of its mark.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Shown {
-    /// The mark.
-    pub mark: Mark,
-    /// A text that has two readings by itself, and the line that shows which is right.
+pub struct DetectedMark {
+    pub mark: DecimalMark,
+    /// An ambiguous amount, and the line that settled how to read it.
     pub decided: Option<(String, u64)>,
 }
 
 impl Column {
-    /// Looks at the amount in a line.
-    ///
-    /// # Errors
-    /// What is wrong with it.
+    /// Notes which decimal marks fit this amount.
     pub fn see(&mut self, line: u64, text: &str) -> Result<(), InvalidAmount> {
-        match (parse(text, Mark::Point), parse(text, Mark::Comma)) {
+        match (parse(text, DecimalMark::Point), parse(text, DecimalMark::Comma)) {
             (Err(why), Err(_)) => return Err(why),
             (Ok(_), Err(_)) => _ = self.only[0].get_or_insert(line),
             (Err(_), Ok(_)) => _ = self.only[1].get_or_insert(line),
@@ -107,12 +97,9 @@ impl Column {
         Ok(())
     }
 
-    /// The mark of all that was seen. `given`: what somebody says about it.
-    ///
-    /// # Errors
-    /// The line that does not let it be known, and why.
-    pub fn mark(&self, given: Option<Mark>) -> Result<Shown, (u64, String)> {
-        let lines = [(Mark::Point, self.only[0]), (Mark::Comma, self.only[1])];
+    /// Decides the column's decimal mark. `given` is the user's choice. An error names the offending line.
+    pub fn mark(&self, given: Option<DecimalMark>) -> Result<DetectedMark, (u64, String)> {
+        let lines = [(DecimalMark::Point, self.only[0]), (DecimalMark::Comma, self.only[1])];
         let shown = lines.into_iter().filter_map(|(mark, line)| Some((line?, mark))).collect::<Vec<_>>();
         match (given, &shown[..], &self.open) {
             (_, [one, other], _) => {
@@ -123,12 +110,13 @@ impl Column {
             (Some(given), [(line, mark)], _) if given != *mark => {
                 Err((*line, format!("it has a {}", mark.name())))
             }
-            (Some(mark), ..) => Ok(Shown { mark, decided: None }),
-            (None, [(line, mark)], open) => {
-                Ok(Shown { mark: *mark, decided: open.as_ref().map(|(_, text)| (text.clone(), *line)) })
-            }
+            (Some(mark), ..) => Ok(DetectedMark { mark, decided: None }),
+            (None, [(line, mark)], open) => Ok(DetectedMark {
+                mark: *mark,
+                decided: open.as_ref().map(|(_, text)| (text.clone(), *line)),
+            }),
             (None, _, Some((line, text))) => {
-                let [point, comma] = [Mark::Point, Mark::Comma].map(|mark| parse(text, mark));
+                let [point, comma] = [DecimalMark::Point, DecimalMark::Comma].map(|mark| parse(text, mark));
                 let told =
                     |amount: Result<Amount, _>| amount.map(|amount| amount.to_string()).unwrap_or_default();
                 Err((
@@ -140,7 +128,7 @@ impl Column {
                     ),
                 ))
             }
-            (None, ..) => Ok(Shown { mark: Mark::Point, decided: None }),
+            (None, ..) => Ok(DetectedMark { mark: DecimalMark::Point, decided: None }),
         }
     }
 }
@@ -151,8 +139,7 @@ mod tests {
 
     use super::*;
 
-    /// The amounts of a column, or why it has none.
-    fn column(texts: &[&str], given: Option<Mark>) -> Result<Vec<String>, String> {
+    fn column(texts: &[&str], given: Option<DecimalMark>) -> Result<Vec<String>, String> {
         let mut column = Column::default();
         for (line, text) in (1..).zip(texts) {
             column.see(line, text).map_err(|why| format!("{line}: {why}"))?;
@@ -162,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn an_amount_is_read_in_every_form_that_has_one_reading() {
+    fn every_unambiguous_amount_format_is_read() {
         for (text, expected) in [
             ("1228.98", "1228.98"),
             ("1228,98", "1228.98"),
@@ -185,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_amount_or_two_is_refused() {
+    fn invalid_and_ambiguous_amounts_are_refused() {
         for text in
             ["", "-", "1e3", "5 EUR", "$5", "1.2.3", "1,2,3", "--5", "-+5", "1 2", "12.50.", "NaN", "٣"]
         {
@@ -199,16 +186,16 @@ mod tests {
             column(&["68,61", "5", "1.5"], None),
             Err("3: it has a decimal point, and line 1 a decimal comma".to_owned())
         );
-        assert_eq!(column(&["68,61"], Some(Mark::Point)), Err("1: it has a decimal comma".to_owned()));
+        assert_eq!(column(&["68,61"], Some(DecimalMark::Point)), Err("1: it has a decimal comma".to_owned()));
     }
 
     #[test]
-    fn the_column_or_who_asks_decides_what_one_amount_does_not() {
+    fn the_column_or_the_user_settles_an_ambiguous_amount() {
         let amounts = |texts: [&str; 2]| Ok(texts.map(str::to_owned).to_vec());
         assert_eq!(column(&["1.228", "68,61"], None), amounts(["1228", "68.61"]));
         assert_eq!(column(&["1.228", "68.61"], None), amounts(["1.228", "68.61"]));
-        assert_eq!(column(&["1,228", "5"], Some(Mark::Point)), amounts(["1228", "5"]));
-        assert_eq!(column(&["1,228", "5"], Some(Mark::Comma)), amounts(["1.228", "5"]));
+        assert_eq!(column(&["1,228", "5"], Some(DecimalMark::Point)), amounts(["1228", "5"]));
+        assert_eq!(column(&["1,228", "5"], Some(DecimalMark::Comma)), amounts(["1.228", "5"]));
     }
 
     proptest! {
@@ -234,7 +221,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_an_amount_or_none(text in any::<String>(), digits in "[-+0-9., ']{0,12}") {
+        fn parsing_an_amount_never_panics(text in any::<String>(), digits in "[-+0-9., ']{0,12}") {
             let _ = (column(&[&text], None), column(&[&digits, &text], None), column(&[&digits], None));
         }
     }

@@ -1,6 +1,6 @@
-//! Lists of ids as commands print them and as people copy them: one a line or many, in JSON, in a table, out of a chat.
+//! Parses id lists from plain lines, JSON, tables and text pasted from chat.
 //!
-//! Every line that says something gives an entry, so that none is lost silently.
+//! Every line with content yields an entry, so nothing is dropped silently.
 
 use std::cell::Cell;
 use std::io::{self, BufRead, Read};
@@ -16,11 +16,10 @@ use super::unicode::utf8;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 
-/// The fields and columns by which messages, dead letters, findings and operations are named. Of several the first one counts, as in `-o ids`.
+/// The id fields of our reports. If a row has several, the first wins, as in `-o ids`.
 pub const OF_REPORTS: &[&str] =
     &["id", "finding_id", "dead_letter_id", "message_id", "event_work_id", "operation_id"];
 
-/// What stands in a list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Entry<'e> {
     /// A line as it was written, or the value of the field that names an id.
@@ -29,10 +28,7 @@ pub enum Entry<'e> {
     Nameless,
 }
 
-/// Gives the entries of a list to `take`, each with its line. `fields`: those that name an id in JSON and in tables.
-///
-/// # Errors
-/// Usage where the text, called `name`, cannot be read.
+/// Calls `take` with each entry and its line. `fields` names the id fields in JSON and tables.
 pub fn entries(
     name: &str,
     source: impl Read,
@@ -66,7 +62,7 @@ pub fn entries(
     }
 }
 
-/// Whether a text that begins with this line is JSON; an id may stand in braces, too.
+/// Whether this first line starts JSON rather than an id in braces.
 fn is_json(line: &str) -> bool {
     let mut signs = line.chars().filter(|c| !c.is_whitespace());
     matches!((signs.next(), signs.next()), (Some('{' | '['), None | Some('"' | '{' | '[' | ']' | '}')))
@@ -79,16 +75,16 @@ fn json<R: BufRead>(
 ) -> Result<()> {
     let (name, first) = (records.name().to_owned(), records.line());
     let line = Rc::new(Cell::new(first));
-    let source = Counted { source: records.rest(), line: Rc::clone(&line) };
+    let source = LineCounter { source: records.rest(), line: Rc::clone(&line) };
     let mut values = serde_json::Deserializer::from_reader(source);
     let wrong = |error: serde_json::Error| {
         let (line, told) = (first - 1 + error.line().max(1) as u64, error.to_string());
-        // It counts from where the JSON begins.
+        // Drop serde's position, which is relative to the start of the JSON.
         let why = told.split(" at line ").next().unwrap_or_default();
         refuse(&name, line, None, &format!("the JSON is damaged: {why}"))
     };
     loop {
-        // Between two values there may be white space, after the last one too.
+        // White space may follow any value.
         match values.end() {
             Ok(()) => return Ok(()),
             Err(error) if error.is_io() => return Err(wrong(error)),
@@ -98,13 +94,12 @@ fn json<R: BufRead>(
     }
 }
 
-/// Counts the lines that were read.
-struct Counted<R> {
+struct LineCounter<R> {
     source: R,
     line: Rc<Cell<u64>>,
 }
 
-impl<R: Read> Read for Counted<R> {
+impl<R: Read> Read for LineCounter<R> {
     fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
         let read = self.source.read(out)?;
         let ends = out[..read].iter().filter(|byte| **byte == b'\n').count();
@@ -113,7 +108,7 @@ impl<R: Read> Read for Counted<R> {
     }
 }
 
-/// A JSON value that is an id, has one, or is a list of such. It is never in memory whole.
+/// Streams a JSON value that is an id, an object with an id, or a list of those.
 struct Value<'v> {
     fields: &'v [&'v str],
     line: &'v Cell<u64>,
@@ -125,7 +120,7 @@ impl Value<'_> {
         Value { fields: self.fields, line: self.line, take: &mut *self.take }
     }
 
-    fn give<E>(self, entry: Entry<'_>) -> std::result::Result<(), E> {
+    fn emit<E>(self, entry: Entry<'_>) -> std::result::Result<(), E> {
         (self.take)(self.line.get(), entry);
         Ok(())
     }
@@ -147,27 +142,27 @@ impl<'de> Visitor<'de> for Value<'_> {
     }
 
     fn visit_str<E>(self, text: &str) -> std::result::Result<(), E> {
-        self.give(Entry::Text(text))
+        self.emit(Entry::Text(text))
     }
 
     fn visit_unit<E>(self) -> std::result::Result<(), E> {
-        self.give(Entry::Nameless)
+        self.emit(Entry::Nameless)
     }
 
     fn visit_bool<E>(self, _: bool) -> std::result::Result<(), E> {
-        self.give(Entry::Nameless)
+        self.emit(Entry::Nameless)
     }
 
     fn visit_u64<E>(self, _: u64) -> std::result::Result<(), E> {
-        self.give(Entry::Nameless)
+        self.emit(Entry::Nameless)
     }
 
     fn visit_i64<E>(self, _: i64) -> std::result::Result<(), E> {
-        self.give(Entry::Nameless)
+        self.emit(Entry::Nameless)
     }
 
     fn visit_f64<E>(self, _: f64) -> std::result::Result<(), E> {
-        self.give(Entry::Nameless)
+        self.emit(Entry::Nameless)
     }
 
     fn visit_seq<A: SeqAccess<'de>>(mut self, mut list: A) -> std::result::Result<(), A::Error> {
@@ -202,38 +197,34 @@ impl<'de> Visitor<'de> for Value<'_> {
     }
 }
 
-/// Whether a word counts the lines of a list: `1.` or `1)`.
-fn counts(word: &str) -> bool {
+/// Whether a word is a list number such as `1.` or `1)`.
+fn is_list_number(word: &str) -> bool {
     let number = word.strip_suffix(['.', ')']).unwrap_or_default();
     !number.is_empty() && number.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Ids as an operator gives them. They may be a million, so nothing is kept of each but itself.
+/// Ids given by an operator. There may be a million, so no per-id metadata is kept.
 #[derive(Clone, Debug, Default)]
 pub struct IdList {
     ids: Vec<Uuid>,
-    /// What is no id, in order.
+    /// In input order.
     pub malformed: Vec<Malformed>,
 }
 
-/// What stands where an id has to be.
+/// Text found where an id was expected.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Malformed {
-    /// The line, of a text that has any.
+    /// `None` for a command-line argument.
     pub line: Option<u64>,
     /// The word, safe to show; empty where there is none.
     pub word: String,
 }
 
 impl IdList {
-    /// Reads the ids of a text, called `name`.
-    ///
-    /// # Errors
-    /// Usage where it cannot be read.
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
         entries(name, source, OF_REPORTS, |line, entry| {
             let before = self.ids.len() + self.malformed.len();
-            // Marks alone part a list or begin a line of it; an empty text stands where an id has to be.
+            // A line of only bullets or separators is fine, but an empty string is a missing id.
             let may_be_empty = match entry {
                 Entry::Text(text) => {
                     self.take(Some(line), text);
@@ -247,11 +238,10 @@ impl IdList {
         })
     }
 
-    /// Reads the ids of an argument or a line, which may hold several. Marks of a list around them are no part of them, nor is the number
-    /// that counts a line.
+    /// Reads the ids in one argument or line, ignoring list punctuation and numbering.
     pub fn take(&mut self, line: Option<u64>, text: &str) {
         for (position, word) in text.split_whitespace().enumerate() {
-            if position == 0 && counts(word) && text.trim() != word {
+            if position == 0 && is_list_number(word) && text.trim() != word {
                 continue;
             }
             let parts =
@@ -259,7 +249,7 @@ impl IdList {
             let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
             match parts.iter().map(|part| parse_uuid(part)).collect::<Result<Vec<Uuid>, _>>() {
                 Ok(ids) => self.ids.extend(ids),
-                // A row of a table that lost its heading: nobody knows which of its ids are meant.
+                // This may be a table row without its heading, so we cannot tell which of its ids are meant.
                 Err(error) => self.malformed.push(Malformed { line, word: error.word().to_owned() }),
             }
         }
@@ -334,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn what_holds_no_id_is_told_by_its_line() {
+    fn lines_without_an_id_are_reported() {
         for (text, lines) in [
             (format!("{A}\n\nnull\n{}\n", &A[..35]), vec![3, 4]),
             (format!("\"{A}\"\nnull\n"), vec![2]),
@@ -365,7 +355,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn any_text_is_a_list_or_none(bytes: Vec<u8>, signs in "([\\[\\]{}:,\"\n 1]|id|null){0,30}") {
+        fn parsing_a_list_never_panics(bytes: Vec<u8>, signs in "([\\[\\]{}:,\"\n 1]|id|null){0,30}") {
             let _ = (read(&bytes), read(signs.as_bytes()));
         }
     }

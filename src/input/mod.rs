@@ -1,7 +1,6 @@
-//! What people bring in files and on standard input, read in one way: encodings, tables, lists of ids, amounts and times.
+//! Parses user input from files and standard input: encodings, tables, id lists, amounts and times.
 //!
-//! Knows how programs and people write such text, and nothing of the commands that ask for it. What has two readings is refused
-//! with its place, or decided by who asks; nothing is guessed.
+//! Nothing is guessed. Ambiguous input is rejected with its position unless the user says how to read it.
 
 pub mod amounts;
 pub mod ids;

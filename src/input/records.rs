@@ -1,34 +1,30 @@
-//! The lines of a text, or the records of a table, one at a time and each with its place.
+//! Reads lines or table records one at a time, tracking their positions.
 
 use std::io::{self, BufRead, Read};
 
 use super::unicode::{MARK, SAVE_AS};
 use crate::error::{Error, Result};
 
-/// Longest record, in bytes: one that is longer lacks a quotation mark.
-const MOST: usize = 256 * 1024 * 1024;
+/// The maximum record size in bytes. A longer record must have an unclosed quote.
+const MAX_RECORD_BYTES: usize = 256 * 1024 * 1024;
 
-/// Reads a text to its end. Empty lines are left out.
+/// A reader that skips empty lines.
 pub struct Records<R> {
     name: String,
     source: R,
-    /// What ends a line: a line feed, or a carriage return where none follows the first.
+    /// The line terminator: LF, or CR if the first CR is not followed by LF.
     end: u8,
     /// The record, with its line end.
     bytes: Vec<u8>,
-    /// Bytes before it.
+    /// The byte offset of the record.
     start: u64,
     /// Its first line, from 1.
     line: u64,
-    /// How many lines it has.
     lines: u64,
 }
 
 impl<R: BufRead> Records<R> {
-    /// Begins with the first record, of a text that refusals call by this name.
-    ///
-    /// # Errors
-    /// Usage where it cannot be read.
+    /// `name` identifies the source in error messages.
     pub fn new(name: &str, mut source: R) -> Result<Self> {
         let head = source.fill_buf().map_err(|error| unreadable(name, error))?;
         let first =
@@ -47,18 +43,12 @@ impl<R: BufRead> Records<R> {
         })
     }
 
-    /// Goes to the next line; `false` at the end.
-    ///
-    /// # Errors
-    /// Usage where it cannot be read.
+    /// Advances to the next line. Returns `false` at the end.
     pub fn next_line(&mut self) -> Result<bool> {
         self.next(|_| 0)
     }
 
-    /// Goes to the next record of a table, whose fields may have several lines; `false` at the end.
-    ///
-    /// # Errors
-    /// Usage where it cannot be read, or a quotation mark is missing.
+    /// Advances to the next record, which may span lines. Returns `false` at the end.
     pub fn next_record(&mut self) -> Result<bool> {
         self.next(|line| line.iter().filter(|byte| **byte == b'"').count())
     }
@@ -78,11 +68,11 @@ impl<R: BufRead> Records<R> {
                 }
                 self.lines += 1;
                 quotes += quotes_in(&self.bytes[from..]);
-                // Within quotes a line may end, and a quotation mark is two.
+                // An odd count means that a quoted field continues on the next line. Escaped quotes come in pairs.
                 if quotes % 2 == 0 {
                     break;
                 }
-                if self.bytes.len() > MOST {
+                if self.bytes.len() > MAX_RECORD_BYTES {
                     return Err(self.refuse(None, "a quotation mark is missing"));
                 }
             }
@@ -95,10 +85,7 @@ impl<R: BufRead> Records<R> {
         }
     }
 
-    /// The first character to come that is no white space, if it is one byte long.
-    ///
-    /// # Errors
-    /// Usage where it cannot be read.
+    /// Peeks at the next byte that is not white space.
     pub fn first_sign(&mut self) -> Result<Option<u8>> {
         loop {
             let head = self.source.fill_buf().map_err(|error| unreadable(&self.name, error))?;
@@ -106,7 +93,7 @@ impl<R: BufRead> Records<R> {
             if blank < head.len() || head.is_empty() {
                 return Ok(head.get(blank).copied());
             }
-            // A text that begins with so much white space.
+            // The whole buffer was white space.
             self.lines += head.iter().filter(|byte| **byte == self.end).count() as u64;
             self.start += blank as u64;
             self.source.consume(blank);
@@ -118,15 +105,12 @@ impl<R: BufRead> Records<R> {
         &self.bytes
     }
 
-    /// The text of the record, without its line end.
-    ///
-    /// # Errors
-    /// Why it is no text.
+    /// The record without its line ending.
     pub fn text(&self) -> Result<&str, String> {
         text(&self.bytes)
     }
 
-    /// How refusals call the text.
+    /// The name of the source, for error messages.
     pub fn name(&self) -> &str {
         &self.name
     }
@@ -136,26 +120,23 @@ impl<R: BufRead> Records<R> {
         self.line
     }
 
-    /// Where the record is: bytes before it, and how many it has.
+    /// The record's offset and length in bytes.
     pub fn bytes(&self) -> (u64, usize) {
         (self.start, self.bytes.len())
     }
 
-    /// The record again and all that follows it.
+    /// The remaining input, starting with the current record.
     pub fn rest(self) -> impl BufRead {
         io::Cursor::new(self.bytes).chain(self.source)
     }
 
-    /// Refuses the text for what is wrong with the record, or with one of its columns.
+    /// Builds an error that points at the current record.
     pub fn refuse(&self, column: Option<&str>, why: &str) -> Error {
         refuse(&self.name, self.line, column, why)
     }
 }
 
-/// The text of a record, without its line end.
-///
-/// # Errors
-/// Why it is no text.
+/// Decodes a record and strips its line ending.
 pub fn text(bytes: &[u8]) -> Result<&str, String> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let byte = bytes[error.valid_up_to()];
@@ -167,13 +148,12 @@ pub fn text(bytes: &[u8]) -> Result<&str, String> {
     Ok(text.trim_end_matches(['\r', '\n']))
 }
 
-/// Refuses a text for what is wrong at a place of it.
+/// Builds an error that points at a line and, optionally, a column.
 pub fn refuse(name: &str, line: u64, column: Option<&str>, why: &str) -> Error {
     let column = column.map(|column| format!(", column {column}")).unwrap_or_default();
     Error::usage(format!("{name}, line {line}{column}: {why}"))
 }
 
-/// Refuses a text that cannot be read.
 pub fn unreadable(name: &str, error: io::Error) -> Error {
     Error::usage(format!("{name} cannot be read: {error}"))
 }

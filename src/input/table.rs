@@ -1,23 +1,21 @@
-//! Tables as databases and spreadsheets write them: fields between commas, semicolons, tabs or bars, below a heading that may have a title
-//! above it.
+//! Parses tables separated by commas, semicolons, tabs or bars. A title may precede the heading.
 //!
-//! The crate `csv` reads an empty field and an empty text in quotes as the same, but a database writes NULL as the one and a text as the other.
+//! We cannot use the `csv` crate, because it does not distinguish an empty field (NULL) from a quoted empty string.
 
 use std::io::BufRead;
 
 use super::records::Records;
 use crate::error::Result;
 
-/// What parts fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Separator {
     sign: char,
-    /// Whether a blank may follow it that is no part of the field.
+    /// Whether a space after the separator is padding.
     spaced: bool,
 }
 
 impl Separator {
-    /// All of them, the likeliest last.
+    /// Ordered from least to most likely.
     const ALL: [Self; 6] = [
         Self { sign: '|', spaced: false },
         Self { sign: '\t', spaced: false },
@@ -27,32 +25,28 @@ impl Separator {
         Self { sign: ',', spaced: true },
     ];
 
-    /// Whether a heading is written with it: one with blanks has them everywhere.
+    /// A padded separator matches only if every occurrence in the heading is padded.
     fn is_of(self, heading: &str) -> bool {
         !self.spaced || heading.split(self.sign).skip(1).all(|name| name.starts_with(' '))
     }
 }
 
-/// Lines that may stand above the heading.
-const TITLE: usize = 20;
+/// The maximum number of lines before the heading.
+const MAX_TITLE_LINES: usize = 20;
 
-/// The names above the columns, by which the fields below are read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Heading {
     separator: Separator,
     names: Vec<String>,
-    /// Whether each name stands in quotes: who wrote it may put them around everything.
+    /// Whether every name is quoted, which suggests that the writer quotes all fields.
     quoted: bool,
 }
 
 impl Heading {
-    /// Goes to the line that names all `wanted` columns. What stands above it is a title.
-    ///
-    /// # Errors
-    /// Usage, with the names that there are, where no line does.
+    /// Skips to the line that names all `wanted` columns. If there is none, the error lists the names that were found.
     pub fn find<R: BufRead>(records: &mut Records<R>, wanted: &[&str]) -> Result<Self> {
         let mut likely: Option<(u64, Self)> = None;
-        for _ in 0..=TITLE {
+        for _ in 0..=MAX_TITLE_LINES {
             if !records.next_line()? {
                 break;
             }
@@ -81,14 +75,14 @@ impl Heading {
             .hint(format!("its columns are: {}", heading.names.join(", "))))
     }
 
-    /// The heading that a line is, with the place of the first of these columns that it names.
+    /// Parses a heading, and returns it with the index of the first of `columns` that it contains.
     pub fn naming(line: &str, columns: &[&str]) -> Option<(Self, usize)> {
         let heading = Self::best(line, columns)?;
         let place = columns.iter().find_map(|name| heading.place(name))?;
         Some((heading, place))
     }
 
-    /// A line with the separator by which it names most of these columns.
+    /// Splits a line with the separator that yields the most `wanted` columns.
     fn best(line: &str, wanted: &[&str]) -> Option<Self> {
         let separators = Separator::ALL.into_iter().filter(|separator| separator.is_of(line));
         let readings = separators.filter_map(|separator| Self::read(line, separator));
@@ -113,7 +107,7 @@ impl Heading {
         wanted.iter().filter(|name| self.place(name).is_some()).count()
     }
 
-    /// The place of a column, whose name may be written in another case, and with other marks between its words.
+    /// The index of a column, ignoring case and word separators.
     pub fn place(&self, name: &str) -> Option<usize> {
         let exactly = self.names.iter().position(|known| known == name);
         exactly.or_else(|| self.names.iter().position(|known| same_name(known, name)))
@@ -125,20 +119,16 @@ impl Heading {
         exactly > 1 || exactly == 0 && self.names.iter().filter(|known| same_name(known, name)).count() > 1
     }
 
-    /// The names, in the order of the file.
     pub fn names(&self) -> &[String] {
         &self.names
     }
 
-    /// Whether an empty text in quotes may be nothing at all, for everything is in quotes.
+    /// Whether everything is quoted, in which case `""` may mean NULL.
     pub fn is_quoted(&self) -> bool {
         self.quoted
     }
 
-    /// The fields of a record, one for each name; `None` where all are empty. An empty field is nothing, but for one in quotes.
-    ///
-    /// # Errors
-    /// What is wrong with the record.
+    /// Splits a record into one field per column, or returns `None` if all are empty. An unquoted empty field is NULL.
     pub fn fields(&self, record: &str) -> Result<Option<Vec<Option<String>>>, String> {
         let mut fields = split(record, self.separator)?;
         if fields.iter().flatten().all(|field| field.trim().is_empty()) {
@@ -154,7 +144,7 @@ impl Heading {
     }
 }
 
-/// Whether two names are the same but for case and for what stands between their words.
+/// Compares names, ignoring case and word separators.
 pub fn same_name(one: &str, other: &str) -> bool {
     let folded = |name: &str| -> String {
         name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
@@ -190,7 +180,7 @@ fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String
     }
 }
 
-/// A field that began with a quotation mark, and what follows it.
+/// Reads a field after its opening quote, and returns it with the remaining text.
 fn unquoted(mut rest: &str) -> Result<(String, &str), String> {
     let mut field = String::new();
     loop {
@@ -246,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_table_is_told_with_its_place() {
+    fn table_errors_name_their_position() {
         for (text, why) in [
             ("", "x.csv, line 1: the text is empty"),
             ("Report\nid,note\n7,a\n", "x.csv, line 2: the heading has no column saga_id"),
@@ -286,7 +276,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_a_table_or_none(text in any::<String>(), lines in "([a,;\"\t\r\n]|saga_id){0,40}") {
+        fn parsing_a_table_never_panics(text in any::<String>(), lines in "([a,;\"\t\r\n]|saga_id){0,40}") {
             let _ = read(&text, &["saga_id"]);
             let _ = read(&lines, &["saga_id"]);
         }

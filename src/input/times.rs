@@ -1,10 +1,10 @@
-//! Times as databases write them, which have one reading everywhere.
+//! Validates timestamps in the unambiguous formats that databases write.
 
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
 
-/// What is read, for refusals.
+/// The accepted formats, for error messages.
 const FORMS: &str = "`2026-12-22T21:00:00+00:00` or `2026-12-22 21:00:00Z`";
 
 static WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
@@ -13,10 +13,7 @@ static WITH_OFFSET: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(&format!("^{day}[T ]{time} ?{offset}( BC)?$")).ok()
 });
 
-/// Whether a text is a time with year, month, day and offset in an order that nobody takes for another, or `infinity`.
-///
-/// # Errors
-/// The forms that are read.
+/// Accepts `infinity`, or a timestamp in year-month-day order with an offset.
 pub fn check(text: &str) -> Result<(), String> {
     let exact = WITH_OFFSET.as_ref().is_some_and(|form| form.is_match(text));
     if exact || matches!(text, "infinity" | "-infinity") {
@@ -30,7 +27,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_time_with_one_reading_is_read() {
+    fn only_unambiguous_times_are_accepted() {
         for text in [
             "2026-12-16T12:58:49.464733+00:00",
             "2026-12-16 12:58:49.464733+00",

@@ -1,16 +1,16 @@
-//! Bytes as UTF-8 text, whichever Unicode encoding a program saved them in.
+//! Detects the Unicode encoding of input and converts it to UTF-8.
 
 use std::io::{self, BufRead, BufReader, Cursor, Read};
 
 use encoding_rs::{Decoder, DecoderResult, UTF_16BE, UTF_16LE};
 
-/// Stands at the beginning of a UTF-8 text that says so.
+/// The UTF-8 byte-order mark.
 pub const MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// What to do about a text in another encoding.
 pub const SAVE_AS: &str = "save it again as UTF-8 (a spreadsheet calls it `CSV UTF-8`)";
 
-/// First bytes of files that are no text, though people take them for one.
+/// Magic bytes of binary formats that people mistake for text.
 const NO_TEXT: [(&[u8], &str); 6] = [
     (b"PK\x03\x04", "a workbook or another zip archive"),
     (b"\xd0\xcf\x11\xe0", "an old workbook"),
@@ -20,27 +20,22 @@ const NO_TEXT: [(&[u8], &str); 6] = [
     (b"\0\0\xfe\xff", "UTF-32"),
 ];
 
-/// A Unicode encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encoding {
     /// With a byte-order mark or without.
     Utf8,
-    /// The low byte first, as Windows has it.
     Utf16Le,
-    /// The high byte first.
     Utf16Be,
 }
 
 impl Encoding {
-    /// By the first bytes of a text, four or all where there are fewer.
-    ///
-    /// # Errors
-    /// What it is where it is no such text.
+    /// Detects the encoding from the first four bytes, or fewer if the input is shorter. An error says what the file is
+    /// instead.
     pub fn of(head: &[u8]) -> Result<Self, String> {
         if let Some((_, what)) = NO_TEXT.iter().find(|(first, _)| head.starts_with(first)) {
             return Err(format!("it is {what}, not plain text; {SAVE_AS}"));
         }
-        // No text holds NUL, so that one behind or before each character is the other half of it.
+        // Text never contains NUL, so alternating NULs indicate UTF-16.
         Ok(match head {
             [0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..] => Self::Utf16Le,
             [0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..] => Self::Utf16Be,
@@ -49,14 +44,12 @@ impl Encoding {
     }
 }
 
-/// The source as UTF-8. A byte-order mark of UTF-8 stays, and so does what is no UTF-8: who reads the lines can say where it is.
-///
-/// # Errors
-/// Where it cannot be read, or is no text.
+/// Converts the source to UTF-8. A UTF-8 byte-order mark and invalid UTF-8 pass through, so that the line reader can
+/// report positions.
 pub fn utf8<'r>(source: impl Read + 'r) -> io::Result<Box<dyn BufRead + 'r>> {
     let mut source = BufReader::new(source);
     let head = source.fill_buf()?;
-    // A terminal that was asked once more after its end would wait for more.
+    // Reading a terminal again after EOF would block.
     if head.is_empty() {
         return Ok(Box::new(io::empty()));
     }
@@ -74,7 +67,7 @@ struct Decoded<R> {
     source: BufReader<R>,
     /// `None` after the end.
     decoder: Option<Decoder>,
-    /// What was decoded; who reads may have room for less than a character.
+    /// Buffers decoded text, because the caller may have room for less than one character.
     text: Cursor<String>,
 }
 
@@ -107,7 +100,6 @@ impl<R: Read> Read for Decoded<R> {
 mod tests {
     use super::*;
 
-    /// `text` as UTF-16.
     fn utf16(text: &str, low_first: bool) -> Vec<u8> {
         let bytes = |unit: u16| if low_first { unit.to_le_bytes() } else { unit.to_be_bytes() };
         text.encode_utf16().flat_map(bytes).collect()
@@ -131,7 +123,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_text_is_named() {
+    fn binary_formats_are_identified() {
         for (bytes, what) in [
             (&b"PK\x03\x04rest"[..], "workbook"),
             (b"\x1f\x8b\x08\0", "gzip"),

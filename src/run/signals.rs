@@ -1,11 +1,11 @@
-//! What asks a command to stop from outside: Ctrl-C, a supervisor, the end of its terminal.
+//! The signals that stop a command.
 
 use tokio::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Ctrl-C, the SIGTERM of a supervisor, or the SIGHUP that comes when the terminal or the ssh session is gone.
+/// Waits for Ctrl-C, SIGTERM, or the SIGHUP of a closed terminal or ssh session.
 ///
-/// SIGHUP stays ignored where it was at the start: that is how `nohup` lets a command go on.
+/// If SIGHUP was ignored at startup it stays ignored, so that `nohup` works.
 pub async fn asked_to_stop() {
     let hung_up = async {
         match ignores_hangup().await {
@@ -37,17 +37,17 @@ async fn ignores_hangup() -> bool {
     }
 }
 
-/// The signals that this process ignores, a bit each, where the system tells (Linux).
+/// The bit mask of ignored signals. Only Linux exposes it.
 fn ignored_signals() -> Option<u64> {
     let status = std::fs::read_to_string("/proc/self/status").ok()?;
     let ignored = status.lines().find_map(|line| line.strip_prefix("SigIgn:"))?;
     u64::from_str_radix(ignored.trim(), 16).ok()
 }
 
-/// Starts a shell that sends itself SIGHUP. Where that survives, SIGHUP is ignored here, too.
+/// Tests whether SIGHUP is ignored, by checking whether a child shell survives it.
 async fn passes_hangup_on() -> bool {
     let survived = Command::new("/bin/sh").args(["-c", "kill -HUP $$"]).status().await;
-    // What is not known must not end what `nohup` started.
+    // When in doubt, do not kill a command that may be running under `nohup`.
     survived.map_or(true, |status| status.success())
 }
 

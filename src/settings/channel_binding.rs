@@ -1,10 +1,10 @@
-//! `channel_binding`, which managed services ask for and sqlx does not have: it is refused, with what makes sure of the server
-//! in its place, ready to be written where the old values stand.
+//! Rejects required `channel_binding`, which managed services ask for but sqlx does not support.
+//!
+//! The hint offers settings that verify the server instead, in the syntax that the user wrote.
 
 use super::lookup::Lookup;
 use crate::error::{Error, Result};
 
-/// Refuses a login that would have to be bound to its TLS session.
 pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
     let given = lookup.value("channel_binding");
     let Some(given) = given.filter(|given| !["disable", "prefer"].contains(&given.value.as_str())) else {

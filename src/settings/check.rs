@@ -1,6 +1,4 @@
-//! `config check`: everything that is wrong or doubtful, not only the first thing.
-//!
-//! Reads what [`super::resolve()`] reads, and the profiles that are not in use as well. Does not connect.
+//! Collects all errors and warnings for `config check`, including those of inactive profiles. It does not connect.
 
 use std::path::Path;
 
@@ -8,17 +6,17 @@ use super::connection_string::ConnectionString;
 use super::demo::is_demo;
 use super::env::Env;
 use super::file::{self, Configuration, config_path};
+use super::flags::SettingsFlags;
 use super::lookup::Lookup;
 use super::origin::Origin;
 use super::passfile::is_open_to_others;
 use super::problems::Problems;
-use super::resolve::{Settings, SettingsFlags, gather};
+use super::resolve::{Settings, gather};
 use crate::error::Error;
 
-/// How bad a finding is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
-    /// As it should be, said for information.
+    /// For information only.
     Fine,
     /// Works, but should be looked at.
     Warning,
@@ -26,10 +24,8 @@ pub enum Severity {
     Error,
 }
 
-/// One finding of `config check`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Finding {
-    /// How bad it is.
     pub severity: Severity,
     /// What was found, with causes; never a password.
     pub message: String,
@@ -47,7 +43,6 @@ impl Finding {
     }
 }
 
-/// Checks the settings that these flags and surroundings give, and every profile of the configuration file.
 pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
     let mut findings = Vec::new();
     let mut of_file = Problems::default();
@@ -56,13 +51,13 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
         findings.extend(check_profiles(flags, &configuration));
         findings.extend(check_invariants(&configuration));
     }
-    // Also where these flags and variables do without the file.
+    // Report errors in the file even if this run would not need it.
     findings.extend(of_file.into_all().iter().map(Finding::from_error));
     let mut problems = Problems::default();
     let settings = gather(flags, env, &mut problems);
     let of_selection = problems.into_all().iter().map(Finding::from_error).collect::<Vec<_>>();
     for finding in of_selection {
-        // A profile in use has been checked with the others.
+        // The active profile was already checked with the others.
         if !findings.iter().any(|found| found.message == finding.message) {
             findings.push(finding);
         }
@@ -113,13 +108,13 @@ fn check_file(env: &Env) -> Option<Finding> {
         finding.remedies.push(format!("run `chmod 600 {shown}`"));
         return Some(finding);
     }
-    // Whether it can be read and understood is told by `check`.
+    // `check` reports unreadable and invalid files.
     None
 }
 
 fn is_exposed(path: &Path) -> bool {
     let open = std::fs::metadata(path).is_ok_and(|metadata| is_open_to_others(&metadata));
-    // By words, not by keys: a file that does not parse exposes its passwords all the same.
+    // Scan words rather than keys, because a file that does not parse still exposes its passwords.
     open && std::fs::read_to_string(path).is_ok_and(|text| {
         text.split(['"', '\'', '\n']).flat_map(|part| part.split(' ').chain([part])).any(holds_password)
     })
@@ -129,7 +124,7 @@ fn holds_password(url: &str) -> bool {
     ConnectionString::parse(url, &Origin::Default).is_ok_and(|url| url.get("password").is_some())
 }
 
-/// The invariants by name, and profiles that they name and that are none.
+/// Lists the invariants and reports references to unknown profiles.
 fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
     let Some(shown) = &configuration.shown else { return Vec::new() };
     let names: Vec<_> = configuration.invariants.iter().filter_map(|known| known.name.as_deref()).collect();
@@ -151,7 +146,7 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
     findings
 }
 
-/// The profiles as written; `url_command` is run only for the one in use.
+/// Checks every profile. Only the active profile's `url_command` is run.
 fn check_profiles(flags: &SettingsFlags, configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let Some(shown) = configuration.shown.clone() else { return findings };

@@ -1,6 +1,4 @@
-//! `[[classify]]` and `[judgement]` of the configuration file: rules for errors, and the numbers of the rules.
-//!
-//! Knows how they are written, and makes a [`Judge`] of those that hold for the profile in use.
+//! Reads the `[[classify]]` rules and `[judgement]` thresholds, and builds the [`Judge`] for the active profile.
 
 use std::fmt::Display;
 use std::marker::PhantomData;
@@ -59,7 +57,6 @@ impl ClassifyFile {
     }
 }
 
-/// The numbers as written.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct JudgementFile {
@@ -73,7 +70,7 @@ pub(super) struct JudgementFile {
     by_type: Vec<ByTypeFile>,
 }
 
-/// Other numbers for some types.
+/// Threshold overrides for some message types.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct ByTypeFile {
@@ -88,7 +85,6 @@ struct ByTypeFile {
     profiles: Option<Vec<String>>,
 }
 
-/// What the file says about errors.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Classification {
     pub rules: Vec<ClassifyFile>,
@@ -96,7 +92,7 @@ pub(super) struct Classification {
 }
 
 impl Classification {
-    /// The judge of this profile.
+    /// Builds a judge from the sections that apply to `profile`.
     pub fn judge(self, profile: Option<&str>) -> Judge {
         let holds = |profiles: &Option<Vec<String>>| match profiles {
             None => true,
@@ -124,7 +120,7 @@ impl Classification {
         }
     }
 
-    /// The profiles that rules and numbers are for, each with what names it.
+    /// Lists every reference to a profile, with the section that makes it.
     pub fn profiles(&self) -> impl Iterator<Item = (String, &str)> {
         let rules = self
             .rules
@@ -138,7 +134,7 @@ impl Classification {
     }
 }
 
-/// What is wrong with `[[classify]]`.
+/// Validates `[[classify]]`.
 pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<Fault>) {
     let mut names = Vec::new();
     each(rules, "classify", faults, |at, path, keys, faults| {
@@ -169,7 +165,7 @@ pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<F
     });
 }
 
-/// What is wrong with `[judgement]`.
+/// Validates `[judgement]`.
 pub(super) fn judgement_problems(keys: &DeTable<'_>, faults: &mut Vec<Fault>) {
     for (key, value) in keys.iter() {
         if key.get_ref() != "by_type" {
@@ -191,7 +187,7 @@ fn has(keys: &DeTable<'_>, name: &str) -> bool {
     keys.iter().any(|(key, _)| key.get_ref() == name)
 }
 
-/// Looks at each table of an array of tables; the path of the second is `name[2]`.
+/// Visits each table in an array. Paths count from 1, so the second is `name[2]`.
 fn each(
     value: &Spanned<DeValue<'_>>,
     name: &str,
@@ -263,7 +259,6 @@ fn many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(deserializer: D) ->
     deserializer.deserialize_any(Values(PhantomData))
 }
 
-/// One value of a list.
 struct Value<T>(T);
 
 impl<'de, T: FromStr<Err: Display>> Deserialize<'de> for Value<T> {

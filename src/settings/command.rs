@@ -1,6 +1,6 @@
 //! Runs a profile's `url_command`.
 //!
-//! Knows processes. The output is a secret: it is never shown, and the command's complaints only masked.
+//! Its standard output is a secret and is never shown. Its standard error is shown with passwords masked.
 
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
@@ -14,7 +14,7 @@ use crate::error::{Error, Result};
 
 const LIMIT: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(10);
-/// More than any URL or complaint needs.
+/// Enough for any URL or error message.
 const LONGEST_OUTPUT: u64 = 64 * 1024;
 
 /// Standard output of `sh -c command`, trimmed.
@@ -25,7 +25,7 @@ pub(super) fn output(command: &str, origin: &Origin, env: &Env) -> Result<String
 fn output_within(command: &str, origin: &Origin, env: &Env, limit: Duration) -> Result<String> {
     let failed = |what: &str| Error::config(format!("the url_command of {origin} {what}"));
     let mut process = Command::new("sh");
-    // Not our standard input: it may hold the ids of messages.
+    // The command must not consume our standard input, which may contain message ids.
     process.arg("-c").arg(command).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     process.env_clear().envs(env.variables());
     own_group(&mut process);
@@ -83,7 +83,7 @@ fn read_aside(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Vec<u8
     std::thread::spawn(move || {
         let mut output = Vec::new();
         if let Some(mut pipe) = pipe {
-            // What was read before an error still says more than nothing.
+            // Partial output is better than none.
             let _ = pipe.by_ref().take(LONGEST_OUTPUT).read_to_end(&mut output);
             let _ = std::io::copy(&mut pipe, &mut std::io::sink());
         }
@@ -93,7 +93,7 @@ fn read_aside(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Vec<u8
     receiver
 }
 
-/// A group of its own, so that what the shell started ends with it.
+/// Uses a new process group, so that the shell's children can be killed with it.
 #[cfg(unix)]
 fn own_group(command: &mut Command) {
     use std::os::unix::process::CommandExt;
@@ -106,7 +106,7 @@ fn own_group(_: &mut Command) {}
 fn stop(child: &mut Child) {
     #[cfg(unix)]
     if let Ok(id) = i32::try_from(child.id()) {
-        // It may have ended by itself meanwhile.
+        // The process may have exited already.
         let _ = nix::sys::signal::killpg(nix::unistd::Pid::from_raw(id), nix::sys::signal::Signal::SIGKILL);
     }
     let _ = child.kill();

@@ -1,22 +1,19 @@
-//! The demo's configuration: kept in its own state, never with the user's, and used without what leads to other
-//! databases.
+//! The demo's configuration. It is stored apart from the user's, and ignores variables that point to other databases.
 
 use std::path::PathBuf;
 
 use super::env::Env;
-use super::resolve::SettingsFlags;
+use super::flags::SettingsFlags;
 
-/// The demo's profiles, whose names the configuration may not use: of who acts, and of the second person.
+/// The demo's operator and approver. The user's configuration may not use these names.
 pub(super) const DEMO_PROFILES: [&str; 2] = ["demo", "demo-approver"];
 
-/// Whether a profile is one of the demo's.
 pub(super) fn is_demo(profile: &str) -> bool {
     DEMO_PROFILES.contains(&profile)
 }
 
-/// The demo's configuration file, which is written like any: `$WHIZBANG_DEMO_DIR/config.toml`, else
-/// `$XDG_STATE_HOME/whizbang/demo/config.toml` (by default in `~/.local/state`). `None` where there is no home folder
-/// either.
+/// `$WHIZBANG_DEMO_DIR/config.toml`, or else `$XDG_STATE_HOME/whizbang/demo/config.toml` (by default under
+/// `~/.local/state`). Returns `None` if there is no home folder either.
 pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
     let folder = match env.var("WHIZBANG_DEMO_DIR") {
         Some(folder) => env.absolute(folder),
@@ -25,7 +22,7 @@ pub fn demo_config_path(env: &Env) -> Option<PathBuf> {
     Some(folder.join("config.toml"))
 }
 
-/// Whether the demo is asked for by its name.
+/// Whether a flag or variable selects a demo profile.
 pub(super) fn is_asked_for(flags: &SettingsFlags, env: &Env) -> bool {
     match (&flags.database_url, &flags.profile) {
         (_, Some(name)) => is_demo(name),
@@ -36,7 +33,7 @@ pub(super) fn is_asked_for(flags: &SettingsFlags, env: &Env) -> bool {
     }
 }
 
-/// Whether a variable says something of a server, a database or a service, which is never the demo's.
+/// Whether a variable configures a server, database or service. The demo ignores these.
 pub(super) fn is_of_another_database(variable: &str) -> bool {
     variable.starts_with("PG") || ["DATABASE_URL", "WHIZBANG_SCHEMA"].contains(&variable)
 }

@@ -3,15 +3,14 @@
 use std::time::Duration;
 
 use super::origin::Sourced;
-use super::resolve::{SchemaChoice, Settings};
+use super::resolve::Settings;
 use crate::domain::judgement::{Judge, Limits};
+use crate::domain::scope::Scope;
 
-/// One setting for display.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SettingRow {
     /// Name, in snake_case.
     pub key: &'static str,
-    /// Value; `None` if there is none.
     pub value: Option<String>,
     /// Where it came from, see [`super::Origin`]; `None` if there is no value.
     pub origin: Option<String>,
@@ -79,7 +78,7 @@ impl Settings {
     }
 }
 
-/// The rules for errors are many settings; each shows by its name.
+/// Describes the error classification settings, listing rules by name.
 fn judgement(judge: &Judge) -> [SettingRow; 4] {
     let row = |key, value: String, standard: bool| {
         let origin = if standard { "default" } else { "configuration file" };
@@ -126,11 +125,10 @@ fn server_options(options: &[(String, String)]) -> String {
     options.iter().map(|(name, value)| format!("{name}={value}")).collect::<Vec<_>>().join(" ")
 }
 
-fn schemas(choice: &SchemaChoice) -> String {
+fn schemas(choice: &Scope) -> String {
     match choice {
-        SchemaChoice::Detect => "the only one that has wh_outbox".to_owned(),
-        SchemaChoice::One(schema) => schema.clone(),
-        SchemaChoice::Many(schemas) => schemas.join(", "),
-        SchemaChoice::All => "all".to_owned(),
+        Scope::Only => "the only one that has wh_outbox".to_owned(),
+        Scope::Named(schemas) => schemas.join(", "),
+        Scope::All => "all".to_owned(),
     }
 }

@@ -1,12 +1,9 @@
-//! The surroundings of the program, injected so that tests bring their own.
-//!
-//! The only place that reads the process environment. Knows nothing of what the variables mean.
+//! The process environment, injected so that tests can supply their own.
 
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
-/// Variables, home folder, operating system user and working folder.
 #[derive(Clone, Debug, Default)]
 pub struct Env {
     variables: BTreeMap<OsString, OsString>,
@@ -17,7 +14,6 @@ pub struct Env {
 }
 
 impl Env {
-    /// The surroundings of this process.
     pub fn from_process() -> Self {
         let variables: BTreeMap<_, _> = std::env::vars_os().collect();
         let account = account();
@@ -37,55 +33,49 @@ impl Env {
         }
     }
 
-    /// No variables, no home, no user.
     pub fn empty() -> Self {
         Self::default()
     }
 
-    /// With a variable set.
     #[must_use]
     pub fn with(mut self, name: &str, value: impl Into<OsString>) -> Self {
         self.variables.insert(name.into(), value.into());
         self
     }
 
-    /// Without the variables whose names `is_left_out` tells.
     #[must_use]
     pub(super) fn without(mut self, is_left_out: impl Fn(&str) -> bool) -> Self {
         self.variables.retain(|name, _| !name.to_str().is_some_and(&is_left_out));
         self
     }
 
-    /// With a home folder.
     #[must_use]
     pub fn with_home(mut self, home: impl Into<PathBuf>) -> Self {
         self.home = Some(home.into());
         self
     }
 
-    /// With the operating system's name of the user.
     #[must_use]
     pub fn with_os_user(mut self, name: &str) -> Self {
         self.os_user = Some(name.to_owned());
         self
     }
 
-    /// With a working folder, to which relative paths refer.
     #[must_use]
     pub fn with_working_folder(mut self, folder: impl Into<PathBuf>) -> Self {
         self.working_folder = folder.into();
         self
     }
 
-    /// With a folder in which a server's socket is looked for when no host is given.
+    /// Adds a folder to search for a socket when no host is given.
     #[must_use]
     pub fn with_socket_folder(mut self, folder: impl Into<PathBuf>) -> Self {
         self.socket_folders.push(folder.into());
         self
     }
 
-    /// A variable; one that is empty counts as not set, as it does for libpq. One that is not UTF-8 is `None`
-    /// too, which [`super::resolve()`] refuses beforehand for every variable of the registry.
+    /// Returns `None` for an empty variable, as libpq does. Invalid UTF-8 is also `None`, but [`super::resolve()`]
+    /// rejects that earlier for all registered variables.
     pub fn var(&self, name: &str) -> Option<&str> {
         self.variables
             .get(OsStr::new(name))
@@ -93,7 +83,6 @@ impl Env {
             .filter(|value| !value.is_empty())
     }
 
-    /// Whether a variable is set to something that is not UTF-8.
     pub(super) fn is_garbled(&self, name: &str) -> bool {
         self.variables.get(OsStr::new(name)).is_some_and(|value| value.to_str().is_none())
     }
@@ -103,7 +92,6 @@ impl Env {
         &self.variables
     }
 
-    /// The home folder.
     pub fn home(&self) -> Option<&Path> {
         self.home.as_deref()
     }
@@ -113,7 +101,6 @@ impl Env {
         self.os_user.as_deref()
     }
 
-    /// The working folder.
     pub fn working_folder(&self) -> &Path {
         &self.working_folder
     }
@@ -122,7 +109,6 @@ impl Env {
         &self.socket_folders
     }
 
-    /// Makes a path absolute.
     pub(super) fn absolute(&self, path: impl AsRef<Path>) -> PathBuf {
         self.working_folder.join(path)
     }

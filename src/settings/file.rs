@@ -1,6 +1,6 @@
-//! The configuration file: finding it, reading it, and saying by line what is wrong with it.
+//! Finds and reads the configuration file, and reports its errors by line.
 //!
-//! Knows the format (all keys optional, unknown ones refused). Does not know which profile is in use.
+//! All keys are optional, and unknown keys are rejected.
 
 use std::collections::BTreeMap;
 use std::io::ErrorKind;
@@ -32,7 +32,6 @@ pub fn config_path(env: &Env) -> Option<PathBuf> {
     }
 }
 
-/// What a configuration file says.
 #[derive(Debug, Default)]
 pub(super) struct Configuration {
     /// The file, for display; `None` if there is none.
@@ -64,7 +63,6 @@ struct ConfigurationFile {
     judgement: JudgementFile,
 }
 
-/// A profile as written.
 #[derive(Clone, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ProfileFile {
@@ -77,7 +75,7 @@ pub(super) struct ProfileFile {
 }
 
 impl std::fmt::Debug for ProfileFile {
-    /// Without the URL, which may hold a password.
+    /// Omits the URL, which may contain a password.
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("ProfileFile").field("schema", &self.schema).finish_non_exhaustive()
     }
@@ -102,7 +100,7 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(
     Ok(Some(duration))
 }
 
-/// Reads the configuration file, if there is one. All problems are kept; then there is no configuration.
+/// Reads the configuration file, if there is one. On failure, records every problem and returns `None`.
 pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> {
     let Some(path) = config_path(env) else { return Some(Configuration::default()) };
     let configuration = load_from(&path, env, user_problems, problems)?;
@@ -117,14 +115,14 @@ pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> 
     Some(configuration.unwrap_or_default())
 }
 
-/// The profiles that can be used, those of the demo where it runs; none where the file has a mistake.
+/// Lists the profile names, including the demo's while it runs. An invalid file contributes none.
 pub fn usable_profiles(env: &Env) -> Vec<String> {
     let mut problems = Problems::default();
     let files = [load(env, &mut problems), load_demo(env, &mut problems).flatten()];
     files.into_iter().flatten().flat_map(|file| file.profiles.into_keys()).collect()
 }
 
-/// Reads the configuration of the demo as [`load`] does the user's; within, `None` where there is none.
+/// Like [`load`], for the demo. Returns `Some(None)` if the demo has no configuration.
 pub(super) fn load_demo(env: &Env, problems: &mut Problems) -> Option<Option<Configuration>> {
     match demo_config_path(env) {
         Some(path) => load_from(&path, env, configuration_problems, problems),
@@ -200,20 +198,19 @@ fn parse<T: for<'de> Deserialize<'de>>(
     parsed.filter(|_| sound)
 }
 
-/// Something that is wrong at a place of the file.
 pub(super) struct Fault {
     at: usize,
     message: String,
 }
 
 impl Fault {
-    /// `at`: the byte at which it stands.
+    /// `at` is the byte offset in the file.
     pub(super) fn new(at: usize, message: impl AsRef<str>) -> Self {
         Self { at, message: printable(&message.as_ref().replace('\n', ": "), 400) }
     }
 }
 
-/// The same for the user's file, where one name is taken.
+/// Validates the user's file, in which the demo's profile names are reserved.
 fn user_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
     if let Some(DeValue::Table(profiles)) = table.get("profile").map(Spanned::get_ref) {
         for (name, _) in DEMO_PROFILES.iter().filter_map(|name| profiles.get_key_value(*name)) {
@@ -247,7 +244,7 @@ fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
     }
 }
 
-/// The names of the profiles, for sections that hold for some of them only.
+/// Lists the profile names, to validate sections that refer to them.
 fn profile_names<'t>(table: &'t DeTable<'_>) -> Vec<&'t str> {
     let profiles = table.iter().filter_map(|(key, value)| match (key.get_ref().as_ref(), value.get_ref()) {
         ("profile", DeValue::Table(profiles)) => Some(profiles),
@@ -273,7 +270,7 @@ fn profile_problems(table: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
     }
 }
 
-/// What is wrong with the keys of a table, each by itself.
+/// Validates each key of a table separately.
 pub(super) fn key_problems<T: for<'de> Deserialize<'de>>(
     table: &DeTable<'_>,
     path: &str,
@@ -284,7 +281,7 @@ pub(super) fn key_problems<T: for<'de> Deserialize<'de>>(
     }
 }
 
-/// Deserialises a table of this one key, which fails for no reason but this key.
+/// Deserialises a table with only this key, so that any error must be about this key.
 pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     name: &str,
     key: &Spanned<std::borrow::Cow<'_, str>>,
@@ -310,7 +307,7 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     }
 }
 
-/// Without the value, which may hold a password.
+/// Omits the value, which may contain a password.
 pub(super) fn wrong_type(at: usize, path: &str, value: &DeValue<'_>, expected: &str) -> Fault {
     let article = if value.type_str().starts_with(['a', 'e', 'i', 'o', 'u']) { "an" } else { "a" };
     Fault::new(at, format!("{path} is {article} {}, expected {expected}", value.type_str()))

@@ -1,4 +1,4 @@
-//! Rules for single values: durations within what the server takes, texts without control characters.
+//! Validation of single values: durations and names.
 
 use std::time::Duration;
 
@@ -21,33 +21,34 @@ pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
 /// Refuses zero, which would mean no limit.
 pub(super) fn refuse_zero(given: &Sourced<Duration>) -> Result<()> {
     match given.value.is_zero() {
-        true => Err(wrong(&given.origin, format!("the duration from {} is zero", given.origin))
+        true => Err(invalid_value(&given.origin, format!("the duration from {} is zero", given.origin))
             .hint("give a duration above zero: there is no running without a limit")),
         false => Ok(()),
     }
 }
 
-/// Refuses what the server would take as no limit, or not take.
+/// Rejects durations that the server would reject or treat as unlimited.
 pub(super) fn refuse_beyond_server(given: &Sourced<Duration>) -> Result<()> {
     match given.value.as_millis() > 0 && given.value <= LONGEST {
         true => Ok(()),
-        false => Err(wrong(&given.origin, format!("the limit from {} is out of range", given.origin))
-            .hint("give a duration from 1ms to 24days")),
+        false => {
+            Err(invalid_value(&given.origin, format!("the limit from {} is out of range", given.origin))
+                .hint("give a duration from 1ms to 24days"))
+        }
     }
 }
 
-/// Refuses an empty name or text and one with control characters.
 pub(super) fn refuse_bad_name(what: &str, given: &str, origin: &Origin) -> Result<()> {
     if given.trim().is_empty() {
-        return Err(wrong(origin, format!("the {what} from {origin} is empty")));
+        return Err(invalid_value(origin, format!("the {what} from {origin} is empty")));
     }
     if escape_terminal(given) != given {
-        return Err(wrong(origin, format!("the {what} from {origin} has control characters")));
+        return Err(invalid_value(origin, format!("the {what} from {origin} has control characters")));
     }
     Ok(())
 }
 
-fn wrong(origin: &Origin, message: String) -> Error {
+fn invalid_value(origin: &Origin, message: String) -> Error {
     match origin {
         Origin::Flag(_) => Error::usage(message),
         _ => Error::config(message),

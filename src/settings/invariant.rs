@@ -1,4 +1,4 @@
-//! `[[invariant]]` sections: what is written, and what is wrong with it.
+//! Reads and validates `[[invariant]]` sections.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -10,7 +10,6 @@ use toml::de::DeValue;
 use super::file::{Fault, duration, key_problems, wrong_type};
 use crate::domain::invariant::{Invariant, Query, RepairPolicy, Severity, bad_name};
 
-/// An invariant as written.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct InvariantFile {
@@ -27,7 +26,7 @@ pub(super) struct InvariantFile {
 }
 
 impl InvariantFile {
-    /// What it means where it holds for this profile; `None` where it does not, or is not whole.
+    /// Returns `None` if the section is incomplete or does not apply to this profile.
     pub fn of_profile(self, profile: Option<&str>) -> Option<Invariant> {
         let named = |profiles: &Vec<String>| profiles.iter().any(|name| Some(name.as_str()) == profile);
         if !self.profiles.as_ref().is_none_or(named) {
@@ -53,7 +52,6 @@ where
     word.parse().map(Some).map_err(serde::de::Error::custom)
 }
 
-/// All that is wrong with the sections.
 pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault>) {
     let mut names = BTreeSet::new();
     for section in sections {

@@ -1,6 +1,4 @@
-//! One libpq parameter: from the connection string, else from the service file, else from its variable.
-//!
-//! Knows the table of parameters; does not know what a value means.
+//! Looks up a libpq parameter in the connection string, then in the service file, then in the environment.
 
 use super::connection_string::ConnectionString;
 use super::env::Env;
@@ -10,17 +8,13 @@ use super::problems::Problems;
 use super::service_file;
 use crate::error::{Error, Result};
 
-/// The connection string and the service, if there are any, over the variables.
 pub(super) struct Lookup<'a> {
     strings: Vec<Sourced<ConnectionString>>,
     env: &'a Env,
 }
 
 impl<'a> Lookup<'a> {
-    /// Looks into `string` first, and then into the service that it or a variable names.
-    ///
-    /// # Errors
-    /// Configuration (78) where that service cannot be read.
+    /// Also reads the service that `string` or a variable names.
     pub fn open(string: Option<&Sourced<ConnectionString>>, env: &'a Env) -> Result<Self> {
         let mut lookup = Self::without_service(string, env);
         if let Some(service) = lookup.value("service") {
@@ -35,7 +29,7 @@ impl<'a> Lookup<'a> {
         Self { strings: string.cloned().into_iter().collect(), env }
     }
 
-    /// The value of a parameter; one that is empty counts as not given.
+    /// An empty value counts as unset.
     pub fn value(&self, name: &str) -> Option<Sourced<String>> {
         let given = |string: &Sourced<ConnectionString>| {
             string.value.get(name).map(|value| Sourced::new(value.to_owned(), string.origin.clone()))
@@ -43,7 +37,7 @@ impl<'a> Lookup<'a> {
         self.strings.iter().find_map(given).or_else(|| self.in_variable(name))
     }
 
-    /// The connection string or service that gives a parameter, where it is no variable.
+    /// The connection string or service that sets a parameter, if any.
     pub fn string_with(&self, name: &str) -> Option<&ConnectionString> {
         self.strings.iter().map(|string| &string.value).find(|string| string.get(name).is_some())
     }

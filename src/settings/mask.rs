@@ -1,10 +1,9 @@
-//! Keeps passwords out of everything that is shown. Knows nothing of where texts come from.
+//! Keeps passwords out of all output.
 
 use std::fmt;
 
 use crate::domain::tools::text::escape_terminal;
 
-/// What is shown in place of a password.
 pub(super) const MASK: &str = "***";
 
 /// A text that is never shown: `Debug` and `Display` print `***`.
@@ -12,7 +11,6 @@ pub(super) const MASK: &str = "***";
 pub struct Secret(String);
 
 impl Secret {
-    /// Wraps a secret.
     pub fn new(secret: impl Into<String>) -> Self {
         Self(secret.into())
     }
@@ -35,15 +33,15 @@ impl fmt::Display for Secret {
     }
 }
 
-/// Masks what looks like a password in a text of foreign making (an error message, a command's output): all
-/// that stands between `://` and the last `@` of the same word, and the value of any `password=`.
+/// Masks likely passwords in external text, such as a command's output: everything between `://` and the last `@` of a
+/// word, and the value of any `password=`.
 pub(super) fn mask_passwords(text: &str) -> String {
     text.split_inclusive(char::is_whitespace).map(mask_word).collect()
 }
 
 fn mask_word(word: &str) -> String {
     if let Some((before, after)) = word.split_once("://") {
-        // Without an `@` the word may be a URL cut short, so that its end is as suspect as the rest.
+        // Without an `@`, this may be a truncated URL that ends in the password.
         return match after.rsplit_once('@') {
             Some((_, host)) => format!("{before}://{MASK}@{}", mask_assignment(host)),
             None => format!("{before}://{MASK}{}", trailing_space(word)),
@@ -65,8 +63,7 @@ fn trailing_space(word: &str) -> &str {
     &word[word.trim_end().len()..]
 }
 
-/// Makes a text of foreign making safe for one line of a terminal, masked and no longer than `limit`
-/// characters.
+/// Masks external text and makes it one terminal-safe line of at most `limit` characters.
 pub(super) fn printable(text: &str, limit: usize) -> String {
     let masked = mask_passwords(text.trim());
     let shown: String = masked.chars().take(limit).collect();

@@ -1,7 +1,7 @@
 //! Settings: flags > `WHIZBANG_*` > profile > `DATABASE_URL`, service file, `PG*`, password file > defaults.
 //!
-//! Knows the file system and the injected [`Env`], and of the crate only `error`. Does not connect and does
-//! not know sqlx: it says strictly, as libpq would, what is to be connected to; `store::connect` does it.
+//! This module reads files and the injected [`Env`] to decide what to connect to, strictly by libpq's rules. The store
+//! does the connecting.
 
 mod channel_binding;
 mod check;
@@ -12,11 +12,12 @@ mod demo;
 mod describe;
 mod env;
 mod file;
+mod file_setting;
+mod flags;
 mod input;
 mod invariant;
 mod lookup;
 mod mask;
-mod of_file;
 mod origin;
 mod parameters;
 mod passfile;
@@ -37,9 +38,10 @@ pub use demo::demo_config_path;
 pub use describe::SettingRow;
 pub use env::Env;
 pub use file::usable_profiles;
-pub use of_file::OfFile;
+pub use file_setting::FileSetting;
+pub use flags::SettingsFlags;
 pub use origin::{Origin, Sourced};
-pub use resolve::{SchemaChoice, Settings, SettingsFlags, environment_name, resolve};
+pub use resolve::{Settings, environment_name, resolve};
 pub use retention::LEAST_RETENTION;
 pub use servers::{Host, Server, WantedServer};
 pub use target::ConnectTarget;

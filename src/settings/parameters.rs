@@ -1,21 +1,18 @@
-//! libpq's connection parameters, and what becomes of each here.
+//! How each libpq connection parameter is handled.
 //!
-//! Data only. A parameter that is not in the table is refused: it could be one that protects the connection.
+//! Unknown parameters are rejected, because they might be meant to secure the connection.
 
-/// What becomes of a parameter.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Treatment {
-    /// It is used.
     Used,
     /// Accepted without effect: its absence neither weakens the connection nor changes its target.
     Ignored,
     /// Accepted without effect if it has one of these values, which ask for what happens anyway.
     Only {
         allowed: &'static [&'static str],
-        /// Why not another value, and what to do.
+        /// Explains why other values are rejected, and what to do.
         hint: &'static str,
     },
-    /// Refused.
     Refused {
         /// What to do instead.
         hint: &'static str,
@@ -59,7 +56,6 @@ const NO_AUTH_LIST: &str = "remove it: the server's choice of authentication can
 const NO_SCRAM_KEY: &str = "give the password instead, in PGPASSWORD or ~/.pgpass";
 const NO_OAUTH: &str = "log in by password or certificate: OAuth is not supported";
 
-/// Every parameter that is known.
 pub(super) const PARAMETERS: &[Parameter] = &[
     used("host", "PGHOST"),
     used("hostaddr", "PGHOSTADDR"),
@@ -78,7 +74,7 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     used("servicefile", "PGSERVICEFILE"),
     used("target_session_attrs", "PGTARGETSESSIONATTRS"),
     used("load_balance_hosts", "PGLOADBALANCEHOSTS"),
-    // `channel_binding.rs` refuses it, and knows what serves in its place.
+    // `channel_binding.rs` rejects this and suggests an alternative.
     used("channel_binding", "PGCHANNELBINDING"),
     // The session calls itself whizbang-cli, speaks UTF-8, and is short: these change nothing that matters.
     ignored("application_name", Some("PGAPPNAME")),
@@ -149,7 +145,6 @@ pub(super) const PARAMETERS: &[Parameter] = &[
 const NO_TLS_13: &str =
     "remove it: TLS 1.2 is the lowest version, and a higher limit cannot be enforced here";
 
-/// The parameter of that name.
 pub(super) fn find(name: &str) -> Option<&'static Parameter> {
     PARAMETERS.iter().find(|parameter| parameter.name == name)
 }

@@ -1,6 +1,6 @@
-//! The password file (`PGPASSFILE`, `~/.pgpass`), by libpq's rules.
+//! Reads the password file (`PGPASSFILE`, `~/.pgpass`) by libpq's rules.
 //!
-//! Knows the file and the login; a file that others may read is ignored, as libpq does, with a note.
+//! A file that other users can read is ignored, with a note.
 
 use std::path::{Path, PathBuf};
 
@@ -18,7 +18,7 @@ pub(super) struct Login<'a> {
     pub user: &'a str,
 }
 
-/// The password of the first line that matches. Why the file was not used, if it was not, becomes a note.
+/// Returns the password of the first matching line. If the file is ignored, a note says why.
 pub(super) fn find(
     lookup: &Lookup<'_>,
     env: &Env,
@@ -97,8 +97,7 @@ fn password_of(line: &str, login: &Login<'_>) -> Option<String> {
     (!password.is_empty()).then_some(password)
 }
 
-/// A socket in a default folder is written `localhost` in the file; upstream and the distributions differ in
-/// it.
+/// A socket in a default folder matches `localhost`. Upstream and the distributions use different defaults.
 fn host_of(host: &Host) -> String {
     match host {
         Host::Tcp(name) => name.clone(),

@@ -1,4 +1,4 @@
-//! Collects problems, so that `config check` shows all and a command the first.
+//! Collects configuration problems. `config check` shows all of them; other commands show the first.
 
 use crate::domain::printed::command;
 use crate::error::{Error, Result};
@@ -8,12 +8,11 @@ use crate::error::{Error, Result};
 pub(super) struct Problems(Vec<Error>);
 
 impl Problems {
-    /// Keeps a problem.
     pub fn push(&mut self, problem: Error) {
         self.0.push(problem);
     }
 
-    /// The value, or `None` with the problem kept.
+    /// Returns the value, or records the error and returns `None`.
     pub fn keep<T>(&mut self, result: Result<T>) -> Option<T> {
         match result {
             Ok(value) => Some(value),
@@ -24,17 +23,14 @@ impl Problems {
         }
     }
 
-    /// Whether nothing was found.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Keeps the problems of `others` after these.
     pub fn append(&mut self, others: Self) {
         self.0.extend(others.0);
     }
 
-    /// All problems.
     pub fn into_all(self) -> Vec<Error> {
         self.0
     }

@@ -1,68 +1,66 @@
-//! Which URL and which profile are in use.
+//! Selects the URL and the profile.
 //!
-//! Knows the order of the sources. A profile belongs to its own URL: with a URL from a stronger source there
-//! is no profile, so that its environment and schema are never said of another database.
+//! A URL from a source with higher precedence disables the profile, so that the profile's environment and schema are
+//! never applied to a different database.
 
 use super::command;
 use super::connection_string::ConnectionString;
 use super::demo::is_demo;
 use super::env::Env;
 use super::file::{self, Configuration, ProfileFile};
+use super::flags::SettingsFlags;
 use super::origin::{Origin, Sourced};
 use super::problems::Problems;
-use super::resolve::SettingsFlags;
 use super::variables::ASKS_FOR_COMPLETIONS;
 use crate::domain::printed::command;
 use crate::error::{Error, Result};
 
-/// A profile in use.
 #[derive(Debug)]
 pub(super) struct Profile {
-    /// Its name, and what chose it.
     pub name: Sourced<String>,
-    /// Origin of its values.
+    /// The origin reported for the profile's values.
     pub origin: Origin,
     pub file: ProfileFile,
 }
 
-/// What was selected; neither URL nor profile means that only the `PG*` variables and defaults are left.
+/// The selected URL and profile. With neither, only the `PG*` variables and defaults apply.
 #[derive(Debug, Default)]
-pub(super) struct Selected {
+pub(super) struct SelectedSource {
     pub url: Option<Sourced<ConnectionString>>,
     pub profile: Option<Profile>,
-    /// For the demo's profile the demo's configuration, which counts instead of the user's.
+    /// Replaces the user's configuration when a demo profile is selected.
     pub demo: Option<Configuration>,
 }
 
-/// Whether what is connected to depends on the configuration file: not where a flag or variable that goes before it
-/// gives the URL, and not for the demo, whose profile is elsewhere.
+/// Whether the target depends on the configuration file. It does not if a flag or variable overrides the URL, or if the
+/// demo is selected.
 pub(super) fn needs_configuration(flags: &SettingsFlags, env: &Env) -> bool {
     match named(flags, env) {
-        Ok(Some(Choice::Url(_))) => false,
-        Ok(Some(Choice::Profile(name))) => !is_demo(&name.value),
+        Ok(Some(SourceChoice::Url(_))) => false,
+        Ok(Some(SourceChoice::Profile(name))) => !is_demo(&name.value),
         _ => true,
     }
 }
 
-enum Choice {
+enum SourceChoice {
     Url(Sourced<String>),
     Profile(Sourced<String>),
     Neither,
 }
 
-/// Selects by the order of the sources; `None` if what is meant cannot be had.
+/// Applies the order of precedence. Returns `None` if the requested URL or profile is unusable.
 pub(super) fn select(
     flags: &SettingsFlags,
     env: &Env,
     configuration: Option<&Configuration>,
     problems: &mut Problems,
-) -> Option<Selected> {
+) -> Option<SelectedSource> {
     match problems.keep(choose(flags, env, configuration))? {
-        Choice::Url(url) => {
+        SourceChoice::Url(url) => {
             let url = problems.keep(parse(url))?;
-            Some(Selected { url: Some(url), ..Selected::default() })
+            Some(SelectedSource { url: Some(url), ..SelectedSource::default() })
         }
-        Choice::Profile(name) => {
+        SourceChoice::Profile(name) => {
             let demo = match is_demo(&name.value) {
                 true => Some(running_demo(env, problems)?),
                 false => None,
@@ -70,39 +68,39 @@ pub(super) fn select(
             let profile = find(name, env, demo.as_ref().or(configuration), problems)?;
             let text = problems.keep(url_of(&profile, env))?;
             let url = problems.keep(parse(Sourced::new(text, profile.origin.clone())))?;
-            Some(Selected { url: Some(url), profile: Some(profile), demo })
+            Some(SelectedSource { url: Some(url), profile: Some(profile), demo })
         }
-        Choice::Neither => Some(Selected::default()),
+        SourceChoice::Neither => Some(SelectedSource::default()),
     }
 }
 
-fn choose(flags: &SettingsFlags, env: &Env, configuration: Option<&Configuration>) -> Result<Choice> {
+fn choose(flags: &SettingsFlags, env: &Env, configuration: Option<&Configuration>) -> Result<SourceChoice> {
     if let Some(choice) = named(flags, env)? {
         return Ok(choice);
     }
     if let Some(name) = configuration.and_then(|configuration| configuration.default_profile.clone()) {
-        return Ok(Choice::Profile(name));
+        return Ok(SourceChoice::Profile(name));
     }
-    Ok(variable(env, "DATABASE_URL").map_or(Choice::Neither, Choice::Url))
+    Ok(variable(env, "DATABASE_URL").map_or(SourceChoice::Neither, SourceChoice::Url))
 }
 
-/// The choice of the flags or else of our own variables, which go before the configuration file.
-fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<Choice>> {
+/// The choice made by flags or `WHIZBANG_*` variables, which override the configuration file.
+fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
     match (&flags.database_url, &flags.profile) {
         (Some(_), Some(_)) => return Err(Error::usage("--database-url and --profile exclude each other")),
         (Some(url), None) => {
-            return Ok(Some(Choice::Url(Sourced::new(url.clone(), Origin::Flag("--database-url")))));
+            return Ok(Some(SourceChoice::Url(Sourced::new(url.clone(), Origin::Flag("--database-url")))));
         }
         (None, Some(name)) => {
-            return Ok(Some(Choice::Profile(Sourced::new(name.clone(), Origin::Flag("--profile")))));
+            return Ok(Some(SourceChoice::Profile(Sourced::new(name.clone(), Origin::Flag("--profile")))));
         }
         (None, None) => {}
     }
     match (variable(env, "WHIZBANG_DATABASE_URL"), variable(env, "WHIZBANG_PROFILE")) {
         (Some(_), Some(_)) => Err(Error::config("WHIZBANG_DATABASE_URL and WHIZBANG_PROFILE are both set")
             .hint("unset one of them, or say --profile or --database-url")),
-        (Some(url), None) => Ok(Some(Choice::Url(url))),
-        (None, Some(name)) => Ok(Some(Choice::Profile(name))),
+        (Some(url), None) => Ok(Some(SourceChoice::Url(url))),
+        (None, Some(name)) => Ok(Some(SourceChoice::Profile(name))),
         (None, None) => Ok(None),
     }
 }
@@ -151,7 +149,7 @@ fn unknown(name: &Sourced<String>, configuration: &Configuration, shown: Option<
     }
 }
 
-/// The configuration of the demo, which is there while it runs.
+/// Loads the demo's configuration, which exists only while the demo runs.
 fn running_demo(env: &Env, problems: &mut Problems) -> Option<Configuration> {
     let configuration = file::load_demo(env, problems)?;
     if configuration.is_none() {
@@ -164,7 +162,7 @@ fn running_demo(env: &Env, problems: &mut Problems) -> Option<Configuration> {
 fn url_of(profile: &Profile, env: &Env) -> Result<String> {
     match (&profile.file.url, &profile.file.url_command) {
         (Some(url), None) => Ok(url.clone()),
-        // It may ask for a password, and the person only pressed a key.
+        // The command might prompt for a password, and the user has only pressed Tab.
         (None, Some(_)) if env.var(ASKS_FOR_COMPLETIONS).is_some() => {
             Err(Error::config("a url_command is not run for completions"))
         }

@@ -1,6 +1,4 @@
-//! All settings of a run, resolved.
-//!
-//! Knows flags as values (not clap), the environment, and the configuration file.
+//! Resolves the settings from flags, the environment and the configuration file.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -9,116 +7,78 @@ use std::time::Duration;
 use super::demo;
 use super::env::Env;
 use super::file::{self, Configuration};
+use super::file_setting::FileSetting;
+use super::flags::SettingsFlags;
 use super::input;
 use super::invariant::InvariantFile;
 use super::lookup::Lookup;
-use super::of_file::OfFile;
 use super::origin::{Origin, Sourced};
 use super::problems::Problems;
-use super::profile::{self, Profile, Selected};
+use super::profile::{self, Profile, SelectedSource};
 use super::saga::SagaFile;
 use super::target::{self, ConnectTarget};
 use super::variables::VARIABLES;
 use crate::domain::invariant::Invariant;
 use crate::domain::judgement::Judge;
 use crate::domain::saga::Definition;
+use crate::domain::scope::Scope;
 use crate::error::{Error, Result};
 
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(30);
 const LOCK_TIMEOUT: Duration = Duration::from_secs(2);
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// What the command line gives; the first of the sources.
-#[derive(Clone, Debug, Default)]
-pub struct SettingsFlags {
-    /// `--database-url`.
-    pub database_url: Option<String>,
-    /// `--profile`.
-    pub profile: Option<String>,
-    /// `--schema`, as often as given.
-    pub schemas: Vec<String>,
-    /// `--all-schemas`.
-    pub all_schemas: bool,
-    /// `--statement-timeout`.
-    pub statement_timeout: Option<Duration>,
-    /// `--lock-timeout`.
-    pub lock_timeout: Option<Duration>,
-    /// `--connect-timeout`.
-    pub connect_timeout: Option<Duration>,
-    /// `--timeout`.
-    pub timeout: Option<Duration>,
-    /// `--actor`.
-    pub actor: Option<String>,
-}
-
-/// Which service schemas are meant.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum SchemaChoice {
-    /// None named: the only one that has wh_outbox.
-    Detect,
-    /// This one.
-    One(String),
-    /// These (at least two, no duplicates), for reads.
-    Many(Vec<String>),
-    /// All that there are, for reads.
-    All,
-}
-
 /// All settings, each with its origin.
 #[derive(Clone, Debug)]
 pub struct Settings {
-    /// Server, database and login.
     pub target: ConnectTarget,
-    /// The profile in use.
     pub profile: Option<Sourced<String>>,
-    /// What the profile calls its environment.
     pub environment: Option<Sourced<String>>,
-    /// The default profile, called production, that is not in use because this variable names another database.
+    /// The default profile, if it is a production profile and a variable (the origin) overrides it with another
+    /// database.
     pub set_aside: Option<Sourced<String>>,
-    /// Service schemas.
-    pub schemas: Sourced<SchemaChoice>,
-    /// Limit of one statement on the server; 1 ms to 24 days.
+    pub schemas: Sourced<Scope>,
+    /// Between 1 ms and 24 days.
     pub statement_timeout: Sourced<Duration>,
-    /// Limit of waiting for a lock; 1 ms to 24 days.
+    /// Between 1 ms and 24 days.
     pub lock_timeout: Sourced<Duration>,
-    /// Limit of connecting to each server and logging in.
+    /// Applies to each server, and includes the login.
     pub connect_timeout: Sourced<Duration>,
-    /// Limit of the whole command.
+    /// Applies to the whole command.
     pub timeout: Option<Sourced<Duration>>,
-    /// Name that stands in the audit record beside the operating system's user.
+    /// Recorded in the audit alongside the OS user.
     pub actor: Option<Sourced<String>>,
-    /// Reason of a change from `WHIZBANG_REASON`; the command's `--reason` goes before it.
+    /// From `WHIZBANG_REASON`. `--reason` overrides it.
     pub reason: Option<Sourced<String>>,
-    /// Ticket from `WHIZBANG_TICKET`; the command's `--ticket` goes before it.
+    /// From `WHIZBANG_TICKET`. `--ticket` overrides it.
     pub ticket: Option<Sourced<String>>,
-    /// For how long images of rows stay in the record of operations, where that is set.
-    pub retention_items: OfFile<Option<Sourced<Duration>>>,
+    /// How long row images are kept in the record of operations.
+    pub retention_items: FileSetting<Option<Sourced<Duration>>>,
     /// Keys whose values are redacted besides the built-in ones.
-    pub redact_keys: OfFile<Sourced<Vec<String>>>,
-    /// The invariants of the configuration file that hold for the profile in use.
-    pub invariants: OfFile<Sourced<Vec<Invariant>>>,
-    /// The kinds of saga that the configuration knows and that hold for this profile, by name.
-    pub sagas: OfFile<Sourced<Vec<Definition>>>,
-    /// The rules and numbers by which errors are judged.
-    pub judge: OfFile<Arc<Judge>>,
-    /// What is wrong with the configuration file, which this run does without, for it names no profile of it: nothing that is
-    /// [`OfFile`] is known then.
+    pub redact_keys: FileSetting<Sourced<Vec<String>>>,
+    /// The invariants that apply to the active profile.
+    pub invariants: FileSetting<Sourced<Vec<Invariant>>>,
+    /// The saga definitions that apply to the active profile, sorted by name.
+    pub sagas: FileSetting<Sourced<Vec<Definition>>>,
+    /// The rules and thresholds for classifying errors.
+    pub judge: FileSetting<Arc<Judge>>,
+    /// The error in the configuration file, if this run continues without the file. Every [`FileSetting`] is then unknown.
     pub left_out: Option<Arc<str>>,
 }
 
 impl Settings {
-    /// Whether the profile's environment is `production`, or short for it (in any case of letters).
+    /// Whether the profile's environment is `production` or an alias of it, ignoring case.
     pub fn is_production(&self) -> bool {
         self.environment.as_ref().is_some_and(|environment| is_production(&environment.value))
     }
 
-    /// The environment as rules name it: in small letters, and `production` for its short names.
+    /// The profile's environment, normalised by [`environment_name`].
     pub fn environment_name(&self) -> Option<String> {
         self.environment.as_ref().map(|environment| environment_name(&environment.value))
     }
 }
 
-/// Those that hold for all profiles, or for this one.
+/// Keeps the sagas that apply to `profile`.
 fn sagas(written: BTreeMap<String, SagaFile>, profile: Option<&str>) -> Vec<Definition> {
     let holds = |file: &SagaFile| match (&file.profiles, profile) {
         (None, _) => true,
@@ -128,19 +88,19 @@ fn sagas(written: BTreeMap<String, SagaFile>, profile: Option<&str>) -> Vec<Defi
     written.into_iter().filter(|(_, file)| holds(file)).map(|(name, file)| file.definition(name)).collect()
 }
 
-/// An environment as rules name it.
+/// Normalises an environment for use in rules: lower case, with aliases mapped to `production`.
 pub fn environment_name(environment: &str) -> String {
     if is_production(environment) { "production".to_owned() } else { environment.to_lowercase() }
 }
 
-/// Also by its usual short names: a name that was meant must not go without the question.
+/// Accepts common aliases, so that an abbreviation does not bypass the production prompt.
 fn is_production(environment: &str) -> bool {
     ["production", "prod", "prd", "live"].iter().any(|name| environment.eq_ignore_ascii_case(name))
 }
 
-/// The default profile that a variable sets aside, where it is production: a variable may be left over from other
-/// work, while a flag was given just now.
-fn set_aside(configuration: &Configuration, selected: &Selected) -> Option<Sourced<String>> {
+/// Returns the default profile if it is production and a variable overrides it. Unlike a flag, a variable may be left
+/// over from earlier work.
+fn set_aside(configuration: &Configuration, selected: &SelectedSource) -> Option<Sourced<String>> {
     let url = selected.url.as_ref().filter(|_| selected.profile.is_none())?;
     let name = &configuration.default_profile.as_ref()?.value;
     let environment = configuration.profiles.get(name)?.environment.as_deref()?;
@@ -148,11 +108,10 @@ fn set_aside(configuration: &Configuration, selected: &Selected) -> Option<Sourc
     wanted.then(|| Sourced::new(name.clone(), url.origin.clone()))
 }
 
-/// Resolves all settings. Reads the configuration and the password file, and runs a profile's `url_command`.
+/// Resolves all settings. Reads the configuration and password files, and runs the profile's `url_command`.
 ///
-/// # Errors
-/// [`crate::error::ExitStatus::Usage`] for flags that exclude each other or are out of range,
-/// [`crate::error::ExitStatus::Config`] for everything else. No message holds a password.
+/// Conflicting or out-of-range flags are usage errors; anything else is a configuration error. No message contains a
+/// password.
 pub fn resolve(flags: &SettingsFlags, env: &Env) -> Result<Settings> {
     let mut problems = Problems::default();
     let settings = gather(flags, env, &mut problems);
@@ -163,12 +122,12 @@ pub fn resolve(flags: &SettingsFlags, env: &Env) -> Result<Settings> {
     }
 }
 
-/// As [`resolve()`], but goes on after a problem as far as it can.
+/// Like [`resolve()`], but collects as many problems as it can.
 pub(super) fn gather(flags: &SettingsFlags, env: &Env, problems: &mut Problems) -> Option<Settings> {
     let demo = demo::is_asked_for(flags, env);
-    // The demo works whatever is set for other databases.
+    // Variables meant for other databases must not break the demo.
     let env = &if demo { env.clone().without(demo::is_of_another_database) } else { env.clone() };
-    // HOME is used as a path, which may be anything.
+    // HOME is a path, so it need not be UTF-8.
     let texts = VARIABLES.iter().filter(|variable| variable.name != "HOME");
     for variable in texts.filter(|variable| env.is_garbled(variable.name)) {
         problems.push(Error::config(format!("{} is not valid UTF-8", variable.name)));
@@ -176,14 +135,14 @@ pub(super) fn gather(flags: &SettingsFlags, env: &Env, problems: &mut Problems) 
     let mut of_file = Problems::default();
     let configuration = if demo { Some(Configuration::default()) } else { file::load(env, &mut of_file) };
     let mut left_out = None;
-    // In an outage a mistyped key must not keep anybody from a database that is named without the file.
+    // During an outage, a typo in the file must not block a connection that does not need the file.
     if profile::needs_configuration(flags, env) {
         problems.append(of_file);
     } else {
         left_out = of_file.into_first().map(|fault| Arc::from(fault.with_causes()));
     }
     let selected = profile::select(flags, env, configuration.as_ref(), problems);
-    // Without the profile or URL that was meant, the target would be another than the meant one.
+    // Without the requested profile or URL, we would resolve the wrong target.
     let mut selected = selected.unwrap_or_default();
     let lookup = match problems.is_empty() {
         true => problems.keep(Lookup::open(selected.url.as_ref(), env)),
@@ -196,7 +155,7 @@ pub(super) fn gather(flags: &SettingsFlags, env: &Env, problems: &mut Problems) 
     inputs.assemble(target, configuration.unwrap_or_default(), problems)
 }
 
-/// Those that hold for the profile in use.
+/// Keeps the invariants that apply to the active profile.
 fn invariants(
     written: Vec<InvariantFile>,
     shown: Option<String>,
@@ -207,11 +166,10 @@ fn invariants(
     Sourced::new(holding, shown.map_or(Origin::Default, Origin::File))
 }
 
-/// What the values are taken from.
 struct Inputs<'a> {
     flags: &'a SettingsFlags,
     env: &'a Env,
-    selected: Selected,
+    selected: SelectedSource,
     lookup: Lookup<'a>,
     left_out: Option<Arc<str>>,
 }
@@ -276,8 +234,8 @@ impl Inputs<'_> {
         })
     }
 
-    fn of_file<T>(&self, value: T) -> OfFile<T> {
-        OfFile::new(value, self.left_out.clone())
+    fn of_file<T>(&self, value: T) -> FileSetting<T> {
+        FileSetting::new(value, self.left_out.clone())
     }
 
     fn duration(
@@ -318,7 +276,7 @@ impl Inputs<'_> {
             return Ok(Sourced::default(CONNECT_TIMEOUT));
         };
         match given.value.trim().parse::<i64>() {
-            // libpq waits without end then; this program never does.
+            // libpq would wait forever here. We always use a timeout.
             Ok(seconds) if seconds <= 0 => Ok(Sourced::default(CONNECT_TIMEOUT)),
             Ok(seconds) => Ok(Sourced::new(Duration::from_secs(seconds.unsigned_abs()), given.origin)),
             Err(_) => Err(Error::config(format!(
@@ -328,13 +286,13 @@ impl Inputs<'_> {
         }
     }
 
-    fn schemas(&self) -> Result<Sourced<SchemaChoice>> {
+    fn schemas(&self) -> Result<Sourced<Scope>> {
         let flags = self.flags;
         if flags.all_schemas {
             if !flags.schemas.is_empty() {
                 return Err(Error::usage("--schema and --all-schemas exclude each other"));
             }
-            return Ok(Sourced::new(SchemaChoice::All, Origin::Flag("--all-schemas")));
+            return Ok(Sourced::new(Scope::All, Origin::Flag("--all-schemas")));
         }
         let mut named = Vec::new();
         for schema in &flags.schemas {
@@ -344,7 +302,7 @@ impl Inputs<'_> {
             }
         }
         if named.len() > 1 {
-            return Ok(Sourced::new(SchemaChoice::Many(named), Origin::Flag("--schema")));
+            return Ok(Sourced::new(Scope::Named(named), Origin::Flag("--schema")));
         }
         let profile = self.selected.profile.as_ref();
         let one = named
@@ -358,9 +316,9 @@ impl Inputs<'_> {
             .or_else(|| {
                 profile.and_then(|found| Some(Sourced::new(found.file.schema.clone()?, found.origin.clone())))
             });
-        let Some(one) = one else { return Ok(Sourced::default(SchemaChoice::Detect)) };
+        let Some(one) = one else { return Ok(Sourced::default(Scope::Only)) };
         input::refuse_bad_name("schema", &one.value, &one.origin)?;
-        Ok(one.map(SchemaChoice::One))
+        Ok(one.map(Scope::one))
     }
 
     fn actor(&self) -> Result<Option<Sourced<String>>> {

@@ -1,17 +1,16 @@
-//! `[retention]` of the configuration file: how long what was recorded is kept.
+//! The `[retention]` section: how long records are kept.
 
 use std::time::Duration;
 
 use serde::{Deserialize, Deserializer};
 
-/// A day: images of rows that are younger may be the way back from something that was done just now.
+/// Row images younger than a day may still be needed to undo a recent change.
 pub const LEAST_RETENTION: Duration = Duration::from_secs(24 * 60 * 60);
 
-/// The section as written.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct RetentionFile {
-    /// For how long images of rows stay at least; what `audit prune` goes by.
+    /// `audit prune` keeps row images at least this long.
     #[serde(default, deserialize_with = "items")]
     pub items: Option<Duration>,
 }

@@ -1,6 +1,4 @@
-//! `[saga.NAME]` of the configuration: what is written there, checked, as a [`Definition`].
-//!
-//! Knows the format. Does not know whether the queries can be run.
+//! Validates `[saga.NAME]` sections and turns them into [`Definition`]s. It does not check that the queries run.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -15,12 +13,11 @@ use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{Call, Callee, Probe, REPAIR_KEY, SAGA_ID};
 use crate::domain::saga::{Definition, Messages};
 
-/// How long a probe or another call may take, where it does not say so.
+/// The default timeout of a probe or other call.
 const CALL_TIMEOUT: Duration = Duration::from_secs(10);
-/// The settle time, where a saga does not say another.
+/// The default settle time.
 const SETTLE: Duration = Duration::from_secs(300);
 
-/// A kind of saga as written.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SagaFile {
@@ -54,11 +51,11 @@ pub(super) struct SagaFile {
     settle: Option<Duration>,
     compensate: Option<CallFile>,
     complete: Option<CallFile>,
-    /// The profiles that it holds for; `None`: all, and where there is none.
+    /// The profiles that this saga applies to. `None` means always, even without a profile.
     pub profiles: Option<Vec<String>>,
 }
 
-/// A probe, or what compensates or completes a saga, as written.
+/// A probe, or a call that compensates or completes a saga.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 struct CallFile {
@@ -77,7 +74,7 @@ fn policy<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<RepairPol
 }
 
 impl SagaFile {
-    /// The kind of saga that is meant, once [`problems`] found nothing.
+    /// Builds the definition. Call this only after [`problems`] has found nothing.
     pub(super) fn definition(self, name: String) -> Definition {
         let probe = |(name, file): (String, CallFile)| Some(Probe { name, call: file.call()? });
         Definition {
@@ -113,8 +110,8 @@ impl CallFile {
         Some(Call { what, timeout: self.timeout.unwrap_or(CALL_TIMEOUT) })
     }
 
-    /// What is wrong with it, if anything. `changes`: whether it does something, so that it needs the repair's key.
-    fn wrong(&self, changes: bool) -> Option<String> {
+    /// Validates the call. `changes` means that it has side effects and therefore needs the repair key.
+    fn problem(&self, changes: bool) -> Option<String> {
         let has =
             |place: &str| self.command.iter().flatten().skip(1).any(|argument| argument.contains(place));
         match (&self.sql, &self.command) {
@@ -136,7 +133,7 @@ impl CallFile {
             return Some(format!("has a command without {SAGA_ID} in its arguments"));
         }
         match (changes, has(REPAIR_KEY)) {
-            // Without it the other side cannot tell a second try from a second repair.
+            // Without the key, the receiver cannot tell a retry from a second repair.
             (true, false) => Some(format!("has a command without {REPAIR_KEY} in its arguments")),
             (false, true) => Some(format!("has {REPAIR_KEY} in its arguments, which a probe does not have")),
             _ => None,
@@ -144,7 +141,7 @@ impl CallFile {
     }
 }
 
-/// What is wrong with the tables below `saga`. `profiles`: the names that there are.
+/// Validates the tables under `saga`. `profiles` lists the profiles that exist.
 pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<Fault>) {
     for (name, saga) in sagas.iter() {
         let (at, path) = (name.span().start, format!("saga.{}", name.get_ref()));
@@ -175,7 +172,7 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
         if faults.len() == before
             && let Ok(file) = SagaFile::deserialize(saga.clone().into_deserializer())
         {
-            let wrong = wrong(&file, profiles);
+            let wrong = section_problems(&file, profiles);
             faults.extend(wrong.into_iter().map(|wrong| Fault::new(at, format!("{path} {wrong}"))));
         }
     }
@@ -190,14 +187,14 @@ fn call_problems(at: usize, call: &Spanned<DeValue<'_>>, path: &str, changes: bo
     key_problems::<CallFile>(keys, path, faults);
     if faults.len() == before
         && let Ok(file) = CallFile::deserialize(call.clone().into_deserializer())
-        && let Some(wrong) = file.wrong(changes)
+        && let Some(wrong) = file.problem(changes)
     {
         faults.push(Fault::new(at, format!("{path} {wrong}")));
     }
 }
 
-/// What is wrong with a kind of saga as a whole.
-fn wrong(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
+/// Validates a saga section as a whole.
+fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     let mut wrong = Vec::new();
     if file.query.as_deref().is_none_or(|query| query.trim().is_empty()) {
         wrong.push("has no query".to_owned());

@@ -1,6 +1,6 @@
-//! `options` and `PGOPTIONS`: server settings as the command line of a server process writes them.
+//! Parses `options` and `PGOPTIONS`, which use the server's command-line syntax.
 //!
-//! sqlx takes them only as pairs, so that the text is parsed as the server would.
+//! sqlx accepts only name-value pairs, so we parse the text the way the server would.
 
 use super::env::Env;
 use super::lookup::Lookup;
@@ -10,19 +10,18 @@ use crate::error::{Error, Result};
 /// Settings to start the session with.
 pub(super) type ServerOptions = Vec<(String, String)>;
 
-/// Resolves the settings.
 pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Option<Sourced<ServerOptions>>> {
     let Some(given) = lookup.value("options") else { return Ok(None) };
-    // sqlx always adds the process's PGOPTIONS, so that the URL's cannot take their place as libpq has it.
+    // sqlx always adds PGOPTIONS, so the URL's options cannot replace them as they do in libpq.
     if env.var("PGOPTIONS").is_some_and(|other| other != given.value) {
         return Err(Error::config(format!("options from {} and PGOPTIONS differ", given.origin))
             .hint("unset PGOPTIONS, or take the options out of the URL"));
     }
-    let options = parse(&given.value).ok_or_else(|| wrong(&given.origin))?;
+    let options = parse(&given.value).ok_or_else(|| invalid_options(&given.origin))?;
     Ok(Some(Sourced::new(options, given.origin)))
 }
 
-fn wrong(origin: &Origin) -> Error {
+fn invalid_options(origin: &Origin) -> Error {
     Error::config(format!("options from {origin} are not settings of a session"))
         .hint("write each as `-c name=value` or `--name=value`")
 }
@@ -39,7 +38,7 @@ fn parse(text: &str) -> Option<ServerOptions> {
         let (name, value) = setting.split_once('=')?;
         let name = name.replace('-', "_");
         let valid = |character: char| character.is_ascii_alphanumeric() || "_.".contains(character);
-        // sqlx escapes spaces and no other white space, at which the server would split the value.
+        // sqlx escapes only spaces. The server would split the value at any other white space.
         let splits = |character: char| character.is_ascii_whitespace() && character != ' ';
         if name.is_empty() || !name.chars().all(valid) || value.contains(splits) {
             return None;

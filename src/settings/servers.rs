@@ -1,6 +1,4 @@
-//! The servers of a target: hosts with their addresses and ports, paired as libpq does it, and which of them will do.
-//!
-//! Knows where sockets are; connects to nothing.
+//! Pairs up the hosts, addresses and ports of a target the way libpq does.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -15,7 +13,6 @@ use crate::error::{Error, Result};
 
 const DEFAULT_PORT: u16 = 5432;
 
-/// Where a server listens.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Host {
     /// A name or an address, without brackets.
@@ -34,33 +31,26 @@ impl fmt::Display for Host {
     }
 }
 
-/// One server that may be connected to.
 #[derive(Clone, Debug)]
 pub struct Server {
-    /// Host or socket folder. Its name is what the server's certificate has to be for.
+    /// The server's certificate must match this name.
     pub host: Sourced<Host>,
-    /// Where the host is reached, where that is not to be looked up by its name.
+    /// An explicit address, used instead of resolving the host name.
     pub address: Option<Sourced<IpAddr>>,
-    /// Port, which a socket has as well (it is part of its name).
+    /// Sockets have a port too, as part of their file name.
     pub port: Sourced<u16>,
-    /// Password, if one was found.
     pub password: Option<Sourced<Secret>>,
 }
 
-/// Which servers will do (`target_session_attrs`).
+/// Which servers are acceptable (`target_session_attrs`).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WantedServer {
-    /// The first that is reached.
     Any,
-    /// One whose sessions may change something.
     ReadWrite,
-    /// One whose sessions may not.
     ReadOnly,
-    /// One that follows no other.
     Primary,
-    /// One that follows another.
     Standby,
-    /// A standby, or any where there is none.
+    /// Falls back to any server if there is no standby.
     PreferStandby,
 }
 
@@ -80,7 +70,6 @@ impl WantedServer {
         }
     }
 
-    /// What is asked for.
     pub(super) fn resolve(lookup: &Lookup<'_>) -> Result<Sourced<Self>> {
         let Some(given) = lookup.value("target_session_attrs") else {
             return Ok(Sourced::default(Self::Any));
@@ -102,7 +91,7 @@ impl fmt::Display for WantedServer {
     }
 }
 
-/// Whether the servers are tried in any order (`load_balance_hosts`).
+/// Whether the servers are tried in random order (`load_balance_hosts`).
 pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
     let Some(given) = lookup.value("load_balance_hosts") else { return Ok(Sourced::default(false)) };
     match given.value.as_str() {
@@ -115,11 +104,11 @@ pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
     }
 }
 
-/// The servers in their order, without their passwords; at least one.
+/// Returns at least one server, in order. Passwords are filled in later.
 pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
     let addresses = lookup.value("hostaddr");
     let hosts = lookup.value("host").or_else(|| addresses.clone());
-    // An address that is the host as well says nothing more.
+    // Addresses that only repeat the hosts add nothing.
     let addresses = addresses
         .filter(|addresses| hosts.as_ref().is_some_and(|hosts| hosts.value != addresses.value))
         .map(|addresses| addresses.map(|addresses| list(&addresses)));
@@ -170,7 +159,7 @@ fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
     };
     match list(&given.value).iter().map(port).collect() {
         Some(ports) => Ok(Sourced::new(ports, given.origin)),
-        // The value is not shown: in a URL with an unencoded password it may be a part of that.
+        // Never show the value: it may be part of a password that was not URL-encoded.
         None => Err(Error::config(format!("the port from {} is not a number from 1 to 65535", given.origin))
             .hint("write the port behind the host, as in db.example:5432; in a password encode : as %3A and / as %2F")),
     }
@@ -192,7 +181,7 @@ fn host(given: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Result<Sou
     }
     refuse_unprintable("host", &given)?;
     Ok(match address {
-        // As for libpq, an address goes before a socket.
+        // As in libpq, an address overrides a socket.
         Some(address) if given.value.starts_with('/') => {
             Sourced::new(Host::Tcp(address.value.to_string()), address.origin.clone())
         }

@@ -1,6 +1,4 @@
-//! libpq's connection service file: parameters under a name, which `service` or `PGSERVICE` gives.
-//!
-//! Knows the file; what the parameters mean is for whoever looks them up.
+//! Reads libpq's connection service file, in which `service` or `PGSERVICE` selects a section.
 
 use std::path::PathBuf;
 
@@ -10,11 +8,10 @@ use super::origin::{Origin, Sourced};
 use super::parameters;
 use crate::error::{Error, Result};
 
-/// Where the file of all users is when `PGSYSCONFDIR` does not say so: in Debian's packages, PostgreSQL's own for Linux,
-/// and what was built from its source.
+/// Where the system-wide file is unless `PGSYSCONFDIR` is set: Debian packages, PGDG packages, source builds.
 const SYSTEM_FOLDERS: [&str; 3] = ["/etc/postgresql-common", "/etc/sysconfig/pgsql", "/usr/local/pgsql/etc"];
 
-/// The parameters of the service, from the user's file or else from that of all users.
+/// Reads a service from the user's file, falling back to the system-wide file.
 pub(super) fn read(
     service: &Sourced<String>,
     file: Option<&str>,
@@ -65,7 +62,7 @@ fn own_file(env: &Env) -> Option<PathBuf> {
     Some(PathBuf::from(env.var("APPDATA")?).join("postgresql").join(".pg_service.conf"))
 }
 
-/// The lines under `[name]`, the first of that name. A line is never shown, for it may hold a password.
+/// Parses the first `[name]` section. Errors never quote a line, because it may contain a password.
 fn section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionString>> {
     let mut lines = text.lines().enumerate().map(|(at, line)| (at + 1, line.trim()));
     if !lines
@@ -92,7 +89,7 @@ fn section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionStrin
         }
         found.push((key.to_owned(), value.to_owned()));
     }
-    // libpq takes the first of two.
+    // If a key is repeated, libpq uses the first value.
     found.reverse();
     Ok(Some(ConnectionString::of_lines(found)))
 }

@@ -1,6 +1,4 @@
-//! What is connected to, each part with its origin.
-//!
-//! Follows libpq's rules for defaults. Does not connect.
+//! The connection target, with libpq's defaults and the origin of each part.
 
 use std::fmt;
 use std::net::IpAddr;
@@ -20,21 +18,19 @@ use super::variables::PARENT_SERVER;
 use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, Result};
 
-/// Servers, a database and a login. `Display` is `user@host:port/database`, with the address behind it where one was given,
-/// never the password.
+/// Servers, a database and a login. Displays as `user@host:port/database` plus any explicit address, never with the
+/// password.
 #[derive(Clone, Debug)]
 pub struct ConnectTarget {
     /// The server that is tried first, in most cases the only one.
     pub server: Server,
-    /// Those that are tried after it.
+    /// Fallback servers.
     pub others: Vec<Server>,
-    /// Which of them will do.
     pub wanted: Sourced<WantedServer>,
-    /// Whether they are tried in any order.
+    /// Whether the servers are tried in random order.
     pub shuffled: Sourced<bool>,
-    /// Database; by default named as the user.
+    /// Defaults to the user name.
     pub database: Sourced<String>,
-    /// Role that logs in.
     pub user: Sourced<String>,
     /// The mode as asked for; see [`ConnectTarget::effective_sslmode`].
     pub sslmode: Sourced<SslMode>,
@@ -51,33 +47,33 @@ pub struct ConnectTarget {
 }
 
 impl ConnectTarget {
-    /// All servers in their order.
     pub fn servers(&self) -> impl Iterator<Item = &Server> {
         std::iter::once(&self.server).chain(&self.others)
     }
 
-    /// The same on one server alone, which will do whatever it is.
+    /// Restricts the target to one server, which is accepted whatever its role.
     #[must_use]
     pub fn on(&self, server: &Server) -> Self {
         let wanted = Sourced::default(WantedServer::Any);
         Self { server: server.clone(), others: Vec::new(), wanted, ..self.clone() }
     }
 
-    /// The same at an address that was looked up.
+    /// Pins the target to a resolved address.
     #[must_use]
     pub fn at(mut self, address: IpAddr) -> Self {
         self.server.address = Some(Sourced::new(address, Origin::Derived("the host's name")));
         self
     }
 
-    /// Its first server as [`PARENT_SERVER`] names it: address, host and port.
+    /// The first server in the format of [`PARENT_SERVER`]: address, host and port.
     pub fn place(&self) -> String {
         let Server { host, address, port, .. } = &self.server;
         let address = address.as_ref().map_or_else(|| "-".to_owned(), |address| address.value.to_string());
         format!("{address} {}:{}", host.value, port.value)
     }
 
-    /// The same on the server of this place alone. Where it has none such, it is about another database, and stays as it is.
+    /// Restricts the target to the server at `place`. A target without that server is a different database and stays
+    /// unchanged.
     fn keeping_to(self, place: &str) -> Self {
         let Some((address, name)) = place.split_once(' ') else { return self };
         let address: Option<IpAddr> = address.parse().ok();
@@ -92,12 +88,11 @@ impl ConnectTarget {
         }
     }
 
-    /// The mode that is really used, never weaker than the one asked for.
+    /// The mode actually used, which is never weaker than the one requested.
     ///
-    /// As libpq: none on a socket, and `require` with a root certificate verifies. Stronger than libpq:
-    /// prefer for `allow` (sqlx would never try TLS), and verify-full for verify-ca. sqlx trusts the system's
-    /// authorities besides the root certificate, so that without a look at the name anybody with a public
-    /// certificate would pass.
+    /// As in libpq, sockets use no TLS, and `require` verifies if there is a root certificate. Two modes are stronger
+    /// than in libpq. `allow` becomes `prefer`, because sqlx would never try TLS. `verify-ca` becomes `verify-full`,
+    /// because sqlx also trusts the system's authorities, so any public certificate would pass without the name check.
     pub fn effective_sslmode(&self) -> SslMode {
         if self.servers().all(|server| matches!(server.host.value, Host::Socket(_))) {
             return SslMode::Disable;
@@ -158,7 +153,7 @@ impl fmt::Display for ConnectTarget {
         let servers: Vec<_> =
             self.servers().map(|server| format!("{}:{}", server.host.value, server.port.value)).collect();
         write!(f, "{}@{}/{}", self.user.value, servers.join(","), self.database.value)?;
-        // Those that were looked up say no more than the name.
+        // Resolved addresses add nothing to the host name.
         let given = |server: &Server| {
             let address = server.address.as_ref()?;
             (!matches!(address.origin, Origin::Derived(_))).then(|| address.value.to_string())
@@ -168,7 +163,7 @@ impl fmt::Display for ConnectTarget {
     }
 }
 
-/// Resolves the target. Problems are kept, and then there is no target.
+/// Resolves the target, or records the problems and returns `None`.
 pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -> Option<ConnectTarget> {
     lookup.refuse_unsupported(problems);
     problems.keep(channel_binding::refuse(lookup));
@@ -220,7 +215,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
     })
 }
 
-/// An address from another source than the host may be left over from other work.
+/// Warns if address and host come from different sources, because one may be left over from earlier work.
 fn elsewhere(server: &Server) -> Option<String> {
     let address = server.address.as_ref().filter(|address| address.origin != server.host.origin)?;
     let (host, at, origin) = (&server.host, address.value, &address.origin);
@@ -266,7 +261,6 @@ fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<Strin
     Ok(database)
 }
 
-/// Refuses control characters.
 pub(super) fn refuse_unprintable(name: &str, given: &Sourced<String>) -> Result<()> {
     if escape_terminal(&given.value) != given.value {
         return Err(Error::config(format!("the {name} from {} has control characters", given.origin)));

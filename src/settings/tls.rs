@@ -1,6 +1,4 @@
-//! TLS as libpq understands it: modes, root certificates, client certificate.
-//!
-//! Knows files; does not know sqlx. What sqlx does otherwise is made good here or refused.
+//! Resolves TLS settings by libpq's rules. Where sqlx behaves differently, we compensate or reject the setting.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -14,7 +12,6 @@ use crate::error::{Error, Result};
 /// `sslmode`, with libpq's meanings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SslMode {
-    /// Never TLS.
     Disable,
     /// libpq tries without TLS first. Here TLS is tried first, which is never weaker.
     Allow,
@@ -64,7 +61,7 @@ impl fmt::Display for SslMode {
 pub enum RootCertificates {
     /// The authorities that the operating system trusts (`sslrootcert=system`).
     System,
-    /// Those in a PEM file. sqlx trusts the system's as well, which the target's notes say.
+    /// The authorities in a PEM file. sqlx also trusts the system's, and the target's notes warn of that.
     File(PathBuf),
 }
 
@@ -77,7 +74,6 @@ impl fmt::Display for RootCertificates {
     }
 }
 
-/// What was resolved about TLS.
 #[derive(Debug)]
 pub(super) struct Tls {
     pub mode: Sourced<SslMode>,
@@ -123,11 +119,11 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
         None => default_file(env, "root.crt").map(|file| file.map(RootCertificates::File)),
     };
     if let Some(Sourced { value: RootCertificates::File(path), origin }) = &roots {
-        // sqlx would go on without it.
+        // sqlx would silently ignore an invalid file.
         problems.keep(refuse_other_than("certificate", "-----BEGIN CERTIFICATE-----", path, origin))?;
     }
     if roots.is_none() && matches!(mode.value, SslMode::VerifyCa | SslMode::VerifyFull) {
-        // As libpq: sqlx would fall back to the system's authorities, which nobody asked for.
+        // Fail as libpq does. sqlx would silently fall back to the system's authorities.
         problems.push(
             Error::config(format!("sslmode {} from {} needs a root certificate", mode.value, mode.origin))
                 .hint("set sslrootcert to the file of your authority, or put it into ~/.postgresql/root.crt")

@@ -1,11 +1,7 @@
-//! Every environment variable that the program reads: for documentation, and to check them beforehand.
-//!
-//! Data only.
+//! Every environment variable that the program reads. The list is used for documentation and validation.
 
-/// An environment variable.
 #[derive(Clone, Copy, Debug)]
 pub struct Variable {
-    /// Its name.
     pub name: &'static str,
     /// What it does, as a sentence without a full stop.
     pub meaning: &'static str,
@@ -15,13 +11,13 @@ const fn variable(name: &'static str, meaning: &'static str) -> Variable {
     Variable { name, meaning }
 }
 
-/// The variable by which a runbook tells its steps of which operation theirs are parts.
+/// Passes a runbook's operation id to its steps.
 pub const PARENT_OPERATION: &str = "WHIZBANG_PARENT_OPERATION";
 
-/// The variable by which a runbook tells its steps which of several servers it works on.
+/// Tells a runbook's steps which of several servers the runbook is connected to.
 pub const PARENT_SERVER: &str = "WHIZBANG_PARENT_SERVER";
 
-/// The variable by which the script of a shell asks what can follow in a command line.
+/// Set by the shell's completion script to request completions.
 pub const ASKS_FOR_COMPLETIONS: &str = "WHIZBANG_COMPLETE";
 
 /// All variables: our own, those of terminals and folders, then libpq's.

@@ -1,33 +1,33 @@
 //! The shared repository layer: the only place that knows SQL.
 //!
-//! [`Store`] owns the connection and has two doors: [`Store::read`] gives a [`ReadTx`] (server-side
+//! [`Store`] owns the connection and has two entry points: [`Store::read`] gives a [`ReadTx`] (server-side
 //! READ ONLY, always rolled back), [`Store::mutate`] gives an [`AuditedTx`], the only type that
-//! repository functions which write accept. Nothing else gives access to the connection.
+//! the writing functions accept. Nothing else gives access to the connection.
 //!
 //! # Writing a statement
 //!
-//! Each statement is a file, `<room>/<subject>/<query>.sql`, in the room that sends it. Its text is fixed: whatever somebody typed is a parameter. It is written
-//! for the newest schema of the service, and `service/shapes/` gives it what an older schema has in the shape of the newest.
+//! Each statement is a file, `<room>/<subject>/<query>.sql`, in the room that sends it. Its text is fixed: user input is always a parameter. It is written
+//! for the newest schema of the service, and `service/shapes/` makes older schemas look like the newest.
 //!
 //! A test prepares every statement on every schema that has what the statement needs. It reads that from the first lines of the file:
 //!
 //! | line | meaning |
 //! |---|---|
 //! | `-- needs: wh_inbox_state, wh_outbox.flags` | tables and columns without which the statement cannot run |
-//! | `-- lacks: ..` | what the schema does not have where this file is chosen |
+//! | `-- lacks: ..` | the file is used only for schemas without these |
 //! | `-- with: FILE` | follows that file, which begins with `WITH`; this one then begins with a comma |
 //! | `-- also with: FILE` | the same, but it is also sent alone |
-//! | `-- around: FILE` | stands inside of that file |
+//! | `-- around: FILE` | is embedded in that file |
 //! | `-- then: FILE` | that file follows, such as `service/writes/rows/give.sql`, which changes the rows that this one has found |
-//! | `-- where more is asked:` .. `-- end` | what stands between them is left out for a first page without filters |
+//! | `-- where more is asked:` .. `-- end` | the lines in between are left out for a first page without filters |
 //!
 //! A column that some schemas lack is named without its table, inside of
-//! `FROM (SELECT NULL::int AS failures) AS absent CROSS JOIN LATERAL (..)`. Where the table has no such column, the name means the
-//! null outside. A table that some schemas lack needs a file of its own.
+//! `FROM (SELECT NULL::int AS failures) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column, the name resolves to the
+//! outer null. A table that some schemas lack needs a file of its own.
 //!
 //! The tables of a service in trouble are large, and their statistics may be old. A statement that runs often must not read one of
 //! them from end to end: ask for a value by a subquery rather than by `EXISTS`, give both ends of a range rather than a limit, and
-//! write `OFFSET 0` where the planner would otherwise begin at the wrong end. `tests/store/plans.rs` holds the plans.
+//! write `OFFSET 0` where the planner would otherwise begin at the wrong end. `tests/store/plans.rs` checks the plans.
 
 /// The text of a statement, by its path below `src/store`.
 macro_rules! sql {
@@ -45,5 +45,5 @@ pub use postgres::cancel::cancel;
 pub use postgres::change::{AuditedTx, Mode, Request};
 pub use postgres::progress::{Backend, Phase, Progress, Unfinished};
 pub use postgres::read::{Decoded, ReadTx, Unreadable};
-pub use postgres::session::{Limits, Scope, Store};
+pub use postgres::session::{Limits, Store};
 pub use record::audited::{Begun, Next, Settled};

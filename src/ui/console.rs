@@ -14,7 +14,6 @@ use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
 use crate::view::{Kind, Layout, Page, Summary, Writer, wrap};
 
-/// Prints; nothing else does.
 pub struct Console {
     stdin: Box<dyn Read>,
     stdout: Visible<Box<dyn Write>>,
@@ -22,12 +21,12 @@ pub struct Console {
     stdin_is_terminal: bool,
     stdout_is_terminal: bool,
     stderr_is_terminal: bool,
-    /// Notes are wrapped to so many columns; a pipe gets each on one line.
+    /// The wrap width for notes. Notes sent to a pipe are not wrapped.
     stderr_columns: Option<usize>,
     layout: Layout,
     quiet: bool,
     colour_notes: bool,
-    /// What is drawn below the notes.
+    /// The progress bar below the notes.
     drawn: ProgressBar,
 }
 
@@ -49,12 +48,11 @@ impl Console {
         }
     }
 
-    /// The layout of reports.
     pub fn layout(&self) -> &Layout {
         &self.layout
     }
 
-    /// The layout of reports, to be corrected by what a command learns (the server's clock).
+    /// Lets a command update the layout, for example with the server's clock.
     pub fn layout_mut(&mut self) -> &mut Layout {
         &mut self.layout
     }
@@ -64,13 +62,12 @@ impl Console {
         self.stdin_is_terminal && self.stderr_is_terminal && self.layout.format == crate::view::Format::Table
     }
 
-    /// Whether there is a whole terminal: keyboard and screen.
+    /// Whether both standard input and standard output are terminals.
     pub fn on_terminal(&self) -> bool {
         self.stdin_is_terminal && self.stdout_is_terminal
     }
 
-    /// Shows how far long work is, until what it gives is dropped; nowhere but on a terminal. `total`: how much there is to do,
-    /// where that is known.
+    /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a terminal.
     pub fn progress(&mut self, what: &str, total: Option<u64>) -> Progress {
         let progress = Progress::new(what, total, self.stderr_is_terminal && !self.quiet);
         self.drawn = progress.bar();
@@ -78,47 +75,36 @@ impl Console {
     }
 
     /// Begins a report on standard output.
-    ///
-    /// # Errors
-    /// Usage when `--columns` names an unknown one.
-    pub fn report(&mut self, kind: &'static Kind) -> Result<Writer<'_>> {
+    pub fn report<R>(&mut self, kind: &Kind<R>) -> Result<Writer<'_>> {
+        let shown = self.layout.shown(kind)?;
         let layout = self.layout.clone();
         let out: &mut dyn Write =
             if layout.is_for_people() { self.stdout.styled() } else { &mut self.stdout };
-        Writer::new(out, kind, layout)
+        Ok(Writer::new(out, shown, layout))
     }
 
-    /// Prints a whole report that is in memory.
-    ///
-    /// # Errors
-    /// As [`report`](Self::report), or output (74).
-    pub fn emit(
+    /// Prints a whole report from memory.
+    pub fn emit<R>(
         &mut self,
-        kind: &'static Kind,
-        rows: Vec<Vec<crate::view::Cell>>,
+        kind: &Kind<R>,
+        rows: &[R],
         page: Option<&Page>,
         summary: &Summary,
     ) -> Result<()> {
         let mut writer = self.report(kind)?;
         for row in rows {
-            writer.row(row).map_err(output_failure)?;
+            writer.row(kind, row).map_err(output_failure)?;
         }
         writer.finish(page, summary).map_err(output_failure)
     }
 
-    /// Text that is no report, on standard output: SQL, completions, help.
-    ///
-    /// # Errors
-    /// Output (74).
+    /// Prints text other than a report, such as SQL or completions, on standard output.
     pub fn print(&mut self, text: &str) -> Result<()> {
         let out = &mut self.stdout;
         out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(output_failure)
     }
 
-    /// Text of this program alone, which may be styled, on standard output.
-    ///
-    /// # Errors
-    /// Output (74).
+    /// Prints styled text without escaping it. Use this only for the program's own text.
     pub fn print_styled(&mut self, text: &str) -> Result<()> {
         self.stdout.write_styled(text).map_err(output_failure)
     }
@@ -130,12 +116,11 @@ impl Console {
         }
     }
 
-    /// A warning on standard error.
     pub fn warn(&mut self, text: &str) {
         self.line(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
     }
 
-    /// A warning that the configuration file is left out, if it is: `fault` says what is wrong with it.
+    /// Warns that the configuration file is being ignored, if there is a `fault`.
     pub fn warn_of_configuration(&mut self, fault: Option<&str>) {
         if let Some(fault) = fault {
             self.warn(&format!("{fault}; this run needs no profile and leaves the file out"));
@@ -152,7 +137,7 @@ impl Console {
         }
     }
 
-    /// One text, wrapped under itself on a terminal; what comes from elsewhere cannot steer that.
+    /// Prints a message with control characters escaped. On a terminal, it wraps with a hanging indent.
     fn line(&mut self, style: Style, label: &str, text: &str) {
         let text = escape_terminal(text);
         let words = text.trim_start();
@@ -161,20 +146,20 @@ impl Console {
         let lines = wrap(words, room).join(&format!("\n{:indent$}", ""));
         let begin = " ".repeat(text.len() - words.len());
         let (err, colour) = (&mut self.stderr, self.colour_notes && !label.is_empty());
-        // A standard error that cannot be written leaves nobody to tell.
+        // There is nowhere to report a failure to write to standard error.
         let _ = self.drawn.suspend(|| match colour {
             true => writeln!(err, "{style}{label}{style:#}{begin}{lines}"),
             false => writeln!(err, "{label}{begin}{lines}"),
         });
     }
 
-    /// Standard input, for what is too long to be held.
+    /// Standard input as a stream, because it may not fit in memory.
     pub fn stdin(&mut self) -> &mut dyn Read {
         &mut self.stdin
     }
 }
 
-/// A failed write to standard output; a reader that has gone away is not worth a message.
+/// Wraps a failed write to standard output. See also [`is_closed_pipe`].
 pub fn output_failure(error: io::Error) -> Error {
     Error::new(ExitStatus::Output, "could not write the output").because(error)
 }

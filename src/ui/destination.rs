@@ -1,4 +1,4 @@
-//! A file that a command writes: whole or not at all, and never over another one by accident.
+//! Writes output files atomically, without overwriting one by accident.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 
 use crate::error::{Error, ExitStatus, Result};
 
-/// A file under a temporary name beside the one that it is to have. Dropped, it is removed.
+/// A temporary file next to its final path. It is removed if dropped unfinished.
 pub struct Destination {
     path: PathBuf,
     temporary: PathBuf,
@@ -16,10 +16,7 @@ pub struct Destination {
 }
 
 impl Destination {
-    /// Begins the file, readable for its owner alone. `force`: it may take the place of another.
-    ///
-    /// # Errors
-    /// Conflict (6) where one is there and may not be replaced; output (74).
+    /// Creates a file that only its owner can read. Without `force`, an existing file is a conflict (6).
     pub fn create(path: &Path, force: bool) -> Result<Self> {
         if !force && path.symlink_metadata().is_ok() {
             return Err(taken(path));
@@ -36,40 +33,30 @@ impl Destination {
         Ok(Self { path, temporary, file, force, kept: false })
     }
 
-    /// Lets everybody read the file, whatever the mask of this process: for a collector that runs as somebody else.
-    ///
-    /// # Errors
-    /// Output (74).
+    /// Makes the file world-readable regardless of the umask, for a collector that runs as another user.
     #[cfg(unix)]
     pub fn readable_by_all(&mut self) -> Result<()> {
         let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
         self.file.get_ref().set_permissions(mode).map_err(|error| failure(&self.path, error))
     }
 
-    /// Writes on.
-    ///
-    /// # Errors
-    /// Output (74).
     pub fn write(&mut self, text: &str) -> Result<()> {
         self.file.write_all(text.as_bytes()).map_err(|error| failure(&self.path, error))
     }
 
-    /// Gives the file its name, once it is safe on its disk.
-    ///
-    /// # Errors
-    /// As [`create`](Self::create).
+    /// Syncs the file to disk and moves it into place.
     pub fn finish(mut self) -> Result<()> {
         let fail = |error| failure(&self.path, error);
         self.file.flush().and_then(|()| self.file.get_ref().sync_all()).map_err(fail)?;
         if self.force {
             fs::rename(&self.temporary, &self.path).map_err(fail)?;
             self.kept = true;
-            // The name is safe once the folder is; what cannot be asked for that is written all the same.
+            // Syncing the folder makes the rename durable. If that fails, the file is still written.
             let folder = self.path.parent().filter(|folder| !folder.as_os_str().is_empty());
             let _ = File::open(folder.unwrap_or(Path::new("."))).and_then(|folder| folder.sync_all());
             return Ok(());
         }
-        // Unlike a rename, a link never takes the place of what came there meanwhile.
+        // Unlike a rename, a hard link never replaces a file that appeared in the meantime.
         match fs::hard_link(&self.temporary, &self.path) {
             Ok(()) => Ok(()),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(taken(&self.path)),
@@ -87,7 +74,7 @@ impl Destination {
 impl Drop for Destination {
     fn drop(&mut self) {
         if !self.kept {
-            // What cannot be removed is at least not under the name that was asked for.
+            // Best effort. A leftover file has only the temporary name.
             let _ = fs::remove_file(&self.temporary);
         }
     }

@@ -1,4 +1,4 @@
-//! A text in the editor of a person. Callers make sure that there is one at a terminal.
+//! Lets the user edit text in their editor. Callers must check that the session is interactive.
 
 use std::fs::{self, DirBuilder, OpenOptions};
 use std::io::Write;
@@ -10,16 +10,13 @@ use uuid::Uuid;
 
 use crate::error::{Error, ExitStatus, Result};
 
-/// A text in a file that nobody else may read; gone with this value.
+/// A private temporary file that is deleted on drop.
 pub struct Draft {
     folder: PathBuf,
 }
 
 impl Draft {
-    /// A file with the text, in a new private folder below `parent`.
-    ///
-    /// # Errors
-    /// Failed (1) when it cannot be written.
+    /// Writes `text` to a file in a new private folder under `parent`.
     pub fn new(parent: &Path, text: &str) -> Result<Self> {
         let folder = parent.join(format!("whizbang-{}", Uuid::now_v7()));
         let failed = |error: std::io::Error| {
@@ -34,10 +31,7 @@ impl Draft {
         Ok(draft)
     }
 
-    /// Opens it in the editor, a command of the shell, and gives the text that was left.
-    ///
-    /// # Errors
-    /// Declined (5) when the editor fails; failed (1) when there is no text afterwards.
+    /// Runs the shell command `editor` and returns the edited text. If the editor fails, that counts as declining (5).
     pub fn edit(&self, editor: &str) -> Result<String> {
         let ended = Command::new("sh")
             .arg("-c")
@@ -65,7 +59,7 @@ impl Draft {
 
 impl Drop for Draft {
     fn drop(&mut self) {
-        // Nothing can be done about a folder that stays; it is private.
+        // Best effort. A leftover folder is still private.
         let _ = fs::remove_dir_all(&self.folder);
     }
 }

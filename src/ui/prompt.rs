@@ -1,4 +1,4 @@
-//! Questions to a person at a terminal. Callers make sure that there is one.
+//! Terminal prompts. Callers must check that the session is interactive. Ctrl-C is an interrupted error (130).
 
 use dialoguer::console::{Key, Term};
 use dialoguer::{Confirm, Input};
@@ -6,19 +6,16 @@ use dialoguer::{Confirm, Input};
 use crate::error::{Error, ExitStatus, Result};
 use crate::view::wrap;
 
-/// Columns that a question leaves to its answer.
+/// Columns reserved for the answer.
 const ANSWER: usize = 12;
 
-/// Asks for yes or no; no is the default.
-///
-/// # Errors
-/// Interrupted (130) on Ctrl-C.
+/// Asks a yes-or-no question that defaults to no.
 pub fn confirm(question: &str) -> Result<bool> {
     let question = last_line(question).map_err(unanswered)?;
     Confirm::new().with_prompt(question).default(false).interact().map_err(unanswered)
 }
 
-/// Shows a long question but for its last line, which it gives: what asks draws a single line anew while it waits.
+/// Prints all but the last line of a question and returns that line, because dialoguer can redraw only one line.
 fn last_line(question: &str) -> dialoguer::Result<String> {
     let terminal = Term::stderr();
     let room = usize::from(terminal.size().1).saturating_sub(ANSWER);
@@ -28,10 +25,7 @@ fn last_line(question: &str) -> dialoguer::Result<String> {
     Ok(last)
 }
 
-/// Asks for `word` to be typed; anything else declines.
-///
-/// # Errors
-/// Interrupted (130) on Ctrl-C.
+/// Asks the user to type `word`. Anything else declines.
 pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
     let question = last_line(question).map_err(unanswered)?;
     let typed: String =
@@ -39,10 +33,7 @@ pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
     Ok(typed == word)
 }
 
-/// Waits for Enter (true) or `q` (false), and takes the question away.
-///
-/// # Errors
-/// Interrupted (130) on Ctrl-C.
+/// Waits for Enter (true) or `q` (false), then erases the question.
 pub fn go_on(question: &str) -> Result<bool> {
     let terminal = Term::stderr();
     let answer = || {

@@ -1,5 +1,4 @@
-//! The whole terminal as one screen, for a live view. However it ends (a return, an error, SIGTERM, a panic), the
-//! terminal is left as it was.
+//! A full-screen terminal for live views. The terminal is restored on return, error, SIGTERM and panic.
 
 use std::borrow::Cow;
 use std::io::{self, Write};
@@ -16,78 +15,63 @@ use futures_util::StreamExt;
 use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 
-/// A line, and how it stands out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Line {
-    /// The text; what would steer the terminal is made visible when it is drawn.
+    /// Control characters are escaped when the line is drawn.
     pub text: String,
-    /// Whether it is bold.
     pub bold: bool,
-    /// Whether it is the chosen one.
     pub chosen: bool,
-    /// Whether the text has its own colours, and nothing else that would steer the terminal.
+    /// Whether the text contains colour codes. It must contain no other control sequences.
     pub coloured: bool,
 }
 
 impl Line {
-    /// A line among others.
     pub fn plain(text: impl Into<String>) -> Self {
         Self { text: text.into(), bold: false, chosen: false, coloured: false }
     }
 
-    /// A line that stands out.
     pub fn bold(text: impl Into<String>) -> Self {
         Self { bold: true, ..Self::plain(text) }
     }
 
-    /// A line as a report for people has it.
+    /// A line of a rendered table, with its colours.
     pub fn coloured(text: impl Into<String>) -> Self {
         Self { coloured: true, ..Self::plain(text) }
     }
 }
 
-/// What somebody did at the terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Key {
-    /// To the line above.
     Up,
-    /// To the line below.
     Down,
-    /// Into the chosen line.
     Enter,
-    /// Back out of it.
     Back,
-    /// To the end.
     Quit,
-    /// Ctrl-C, which is no signal while the terminal is a screen.
+    /// Ctrl-C, which does not raise a signal in raw mode.
     Interrupt,
-    /// Something that has no meaning, or another size of the terminal: draw anew.
+    /// An unbound key or a resize. The caller should redraw.
     Other,
 }
 
-/// The terminal, taken over.
 pub struct Screen {
     events: EventStream,
-    /// How panics were told before.
-    told: Arc<Hook>,
+    /// The panic hook to restore.
+    previous_hook: Arc<Hook>,
 }
 
 type Hook = Box<dyn Fn(&std::panic::PanicHookInfo<'_>) + Send + Sync>;
 
 impl Screen {
-    /// Takes the terminal over.
-    ///
-    /// # Errors
-    /// Output (74) where it cannot be.
+    /// Switches to raw mode and the alternate screen.
     pub fn open() -> Result<Self> {
-        let told: Arc<Hook> = Arc::new(std::panic::take_hook());
-        let tell = Arc::clone(&told);
-        // What a panic says would go with the screen.
+        let previous_hook: Arc<Hook> = Arc::new(std::panic::take_hook());
+        let report_panic = Arc::clone(&previous_hook);
+        // Leave the alternate screen first, or the panic message would vanish with it.
         std::panic::set_hook(Box::new(move |info| {
             leave();
-            tell(info);
+            report_panic(info);
         }));
-        let screen = Self { events: EventStream::new(), told };
+        let screen = Self { events: EventStream::new(), previous_hook };
         terminal::enable_raw_mode().map_err(failure)?;
         execute!(io::stdout(), EnterAlternateScreen, DisableLineWrap, cursor::Hide).map_err(failure)?;
         Ok(screen)
@@ -100,16 +84,13 @@ impl Screen {
     }
 
     /// Shows these lines from the top, each cut to the width; those beyond the last row are left out.
-    ///
-    /// # Errors
-    /// Output (74).
     pub fn draw(&mut self, lines: &[Line]) -> Result<()> {
         let (columns, rows) = self.size();
         let mut out = io::BufWriter::new(io::stdout());
         let mut draw = || -> io::Result<()> {
             for row in 0..rows {
                 let at = u16::try_from(row).unwrap_or(u16::MAX);
-                // Cleared first: behind a full line the cursor still stands on its last column.
+                // Clear before writing, because after a full line the cursor is still on its last character.
                 let clear = Clear(ClearType::UntilNewLine);
                 queue!(out, cursor::MoveTo(0, at), SetAttribute(Attribute::Reset), clear)?;
                 if let Some(line) = lines.get(row) {
@@ -119,7 +100,7 @@ impl Screen {
                     if line.chosen {
                         queue!(out, SetAttribute(Attribute::Reverse))?;
                     }
-                    // The terminal cuts what is coloured, for lines are not wrapped.
+                    // Line wrapping is off, so the terminal truncates coloured lines for us.
                     let text = match line.coloured {
                         true => Cow::Borrowed(line.text.as_str()),
                         false => truncate_width(&escape_terminal(&line.text), columns).into_owned().into(),
@@ -132,12 +113,11 @@ impl Screen {
         draw().map_err(failure)
     }
 
-    /// Waits for the next key.
     pub async fn key(&mut self) -> Key {
         match self.events.next().await {
             Some(Ok(Event::Key(key))) if key.kind != KeyEventKind::Release => meaning(key),
             Some(Ok(_)) => Key::Other,
-            // Without a keyboard there is nobody to look.
+            // If input is gone, nobody is watching.
             Some(Err(_)) | None => Key::Quit,
         }
     }
@@ -160,15 +140,15 @@ impl Drop for Screen {
         leave();
         // While a panic unwinds its hook cannot be changed.
         if !std::thread::panicking() {
-            let told = Arc::clone(&self.told);
-            std::panic::set_hook(Box::new(move |info| told(info)));
+            let previous_hook = Arc::clone(&self.previous_hook);
+            std::panic::set_hook(Box::new(move |info| previous_hook(info)));
         }
     }
 }
 
-/// Gives the terminal back. Twice does no harm.
+/// Restores the terminal. It is safe to call this twice.
 fn leave() {
-    // What fails here leaves nobody to tell.
+    // There is nowhere to report a failure.
     let reset = SetAttribute(Attribute::Reset);
     let _ = execute!(io::stdout(), reset, EnableLineWrap, LeaveAlternateScreen, cursor::Show);
     let _ = terminal::disable_raw_mode();

@@ -4,28 +4,20 @@ use std::io::{self, IsTerminal, Read, Write};
 
 use terminal_size::terminal_size_of;
 
-/// The three streams with what is known about them.
 pub struct Streams {
-    /// Standard input.
     pub stdin: Box<dyn Read>,
     /// Standard output: data only.
     pub stdout: Box<dyn Write>,
     /// Standard error: everything else.
     pub stderr: Box<dyn Write>,
-    /// Whether standard input is a terminal, so that a person can answer.
     pub stdin_is_terminal: bool,
-    /// Whether standard output is a terminal.
     pub stdout_is_terminal: bool,
-    /// Columns of that terminal.
     pub stdout_columns: Option<usize>,
-    /// Whether standard error is a terminal.
     pub stderr_is_terminal: bool,
-    /// Columns of that terminal.
     pub stderr_columns: Option<usize>,
 }
 
 impl Streams {
-    /// The streams of this process.
     pub fn of_process() -> Self {
         Self {
             stdin: Box::new(io::stdin()),

@@ -1,15 +1,14 @@
-//! Standard output on a terminal: the last look at what is written, in whatever format.
+//! Escapes control characters in standard output when it is a terminal.
 
 use std::io::{self, Write};
 
 use crate::domain::tools::text::escape_lines;
 
-/// Standard output. On a terminal it makes visible what would steer that; a table has done so itself, csv, ids and
-/// scripts have not.
+/// Wraps standard output. Tables escape their own cells, but csv, ids and scripts rely on this.
 pub(super) struct Visible<W: Write> {
     out: W,
     on_terminal: bool,
-    /// The line that is being written: a character, or the end of a line, may come in two parts.
+    /// Buffers the current line, because a character or line ending may be split across writes.
     line: Vec<u8>,
 }
 
@@ -18,12 +17,12 @@ impl<W: Write> Visible<W> {
         Self { out, on_terminal, line: Vec::new() }
     }
 
-    /// The output itself, for a table: that makes visible what would steer the terminal, and then adds its own colours.
+    /// Bypasses escaping for tables, which escape their cells before adding colours.
     pub(super) fn styled(&mut self) -> &mut W {
         &mut self.out
     }
 
-    /// Writes a text of this program's own, with its styles.
+    /// Writes the program's own styled text without escaping it.
     pub(super) fn write_styled(&mut self, text: &str) -> io::Result<()> {
         self.flush()?;
         self.out.write_all(text.as_bytes())?;
@@ -58,7 +57,7 @@ impl<W: Write> Write for Visible<W> {
 
 impl<W: Write> Drop for Visible<W> {
     fn drop(&mut self) {
-        // A report that was broken off is still shown as far as it came.
+        // Show what there is of an interrupted report.
         let _ = self.flush();
     }
 }
@@ -82,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn what_would_steer_the_terminal_is_written_as_json_writes_it() {
+    fn control_characters_are_escaped_as_in_json() {
         assert_eq!(
             shown(&["é\u{9b}2J\u{1b}[2J\u{202e}\u{e0041}\n".as_bytes()]),
             "é\\u009b2J\\u001b[2J\\u202e\\udb40\\udc41\n"
@@ -95,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn elsewhere_every_byte_stays() {
+    fn piped_output_is_unchanged() {
         assert_eq!(written(&[b"\x1b[2J\r"], false), "\x1b[2J\r");
     }
 

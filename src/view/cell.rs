@@ -1,46 +1,50 @@
 //! Cells: one value of a report, before any format is chosen.
 
+use std::borrow::Borrow;
 use std::time::Duration;
 
 use serde_json::Value;
 use serde_json::value::RawValue;
 use uuid::Uuid;
 
-use super::kind::Column;
+use super::column::{Column, Field, Fields};
 use crate::domain::tools::instant::Instant;
 
 /// Rows inside a cell, with the columns they follow.
 #[derive(Clone, Debug)]
 pub struct Rows {
-    /// The columns of each row, the same as the `nested` of the cell's column.
-    pub columns: &'static [Column],
-    /// The rows; each as long as `columns`.
-    pub rows: Vec<Vec<Cell>>,
+    pub(super) columns: Vec<Column>,
+    pub(super) rows: Vec<Vec<Cell>>,
 }
 
-/// What happens, and when: the word alone in machine formats, which have a column for the time.
+impl Rows {
+    /// Works out the cells of nested rows. `fields` are those that were given to [`Column::nested`].
+    pub fn of<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borrow<R>>) -> Self {
+        let cells = |row: &R| fields.iter().map(|field| (field.cell)(row)).collect();
+        Self { columns: fields.columns(), rows: rows.into_iter().map(|row| cells(row.borrow())).collect() }
+    }
+}
+
+/// A status word with a time. Machine formats print only the word, because they have a separate time column.
 #[derive(Clone, Copy, Debug)]
 pub struct WordAt {
     /// In machine formats: `held-until-deploy`.
     pub word: &'static str,
     /// In a table: `held until deploy`.
     pub shown: &'static str,
-    /// Follows it in a table; a time that has come is `now`.
+    /// Shown after the word in a table. A past time is shown as `now`.
     pub at: Option<Instant>,
 }
 
-/// One value of a report.
 #[derive(Clone, Debug)]
 pub enum Cell {
     /// Nothing: `null` in JSON, empty in csv, `-` in a table.
     None,
     /// Text that may come from anywhere; escaped before it reaches a terminal.
     Text(String),
-    /// A whole number.
     Int(i64),
-    /// A share of one; a percentage in a table.
+    /// A fraction of 1, shown as a percentage in a table.
     Share(f64),
-    /// Yes or no.
     Flag(bool),
     /// An id, always shown whole.
     Id(Uuid),
@@ -50,20 +54,17 @@ pub enum Cell {
     Span(Duration),
     /// JSON, laid out over several lines where there is room.
     Json(Value),
-    /// JSON as it is stored, to the letter.
+    /// Stored JSON, verbatim.
     Raw(Box<RawValue>),
-    /// A word that stands beside a time in a table.
     WordAt(WordAt),
     /// Several short texts.
     List(Vec<String>),
-    /// A bar of this share of the widest; drawn in tables only.
+    /// A bar, as a fraction of the full width. Only tables draw it.
     Bar(f64),
-    /// Rows of their own.
     Rows(Rows),
 }
 
 impl Cell {
-    /// A text, or nothing.
     pub fn text(text: impl Into<String>) -> Self {
         Self::Text(text.into())
     }

@@ -3,29 +3,28 @@
 use std::io::{self, Write};
 
 use super::cell::Cell;
+use super::column::Column;
 use super::json;
-use super::kind::Column;
 use crate::domain::tools::amount::Amount;
 
-/// The heading line.
 pub fn heading(out: &mut dyn Write, columns: &[Column], visible: &[usize]) -> io::Result<()> {
     line(out, visible.iter().map(|&index| columns[index].key.to_owned()))
 }
 
-/// One row. `exact`: as it is, also what a spreadsheet would run.
+/// Writes one row. `exact` turns off formula escaping.
 pub fn record(out: &mut dyn Write, visible: &[usize], cells: &[Cell], exact: bool) -> io::Result<()> {
     let field = |cell: &Cell| if exact { json::plain(cell) } else { harmless(cell) };
     line(out, visible.iter().map(|&index| field(&cells[index])))
 }
 
-/// A cell that every spreadsheet takes for text, where it is any. A formula may come from whoever can make a service fail, and could
-/// send off what else is in the sheet.
+/// Stops spreadsheets from running text as a formula. Anyone who can make a service fail could otherwise inject one
+/// that leaks the sheet.
 fn harmless(cell: &Cell) -> String {
     let text = json::plain(cell);
     let begins = text
         .trim_start_matches(|c: char| c.is_whitespace() || c.is_control())
         .starts_with(['=', '+', '-', '@']);
-    // A time may be `-infinity`, and a number below zero.
+    // `-infinity` and negative numbers are not formulas.
     if !begins || matches!(cell, Cell::Time(_)) || text.parse::<Amount>().is_ok() {
         return text;
     }

@@ -2,12 +2,10 @@
 
 use std::fmt::Write;
 
-/// What the values of a family do.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Behaviour {
-    /// Up and down.
     Gauge,
-    /// Up alone, from 0 again after a reset; its name ends in `_total`.
+    /// Only increases, except for resets to 0. The name ends in `_total`.
     Counter,
 }
 
@@ -16,25 +14,21 @@ pub enum Behaviour {
 pub struct Family {
     /// The name, with the unit at its end.
     pub name: &'static str,
-    /// What it is.
     pub help: &'static str,
-    /// What its values do.
     pub behaviour: Behaviour,
 }
 
 impl Family {
-    /// A family whose values go up and down.
     pub const fn gauge(name: &'static str, help: &'static str) -> Self {
         Self { name, help, behaviour: Behaviour::Gauge }
     }
 
-    /// A family whose values only grow.
     pub const fn counter(name: &'static str, help: &'static str) -> Self {
         Self { name, help, behaviour: Behaviour::Counter }
     }
 }
 
-/// Labels of a sample: names of our own, values from anywhere.
+/// Label names are ours, but values are untrusted.
 pub type Labels<'l> = &'l [(&'static str, &'l str)];
 
 /// The samples of these families, in the order of the families.
@@ -47,18 +41,17 @@ pub struct Exposition {
 }
 
 impl Exposition {
-    /// No samples yet.
     pub fn of(families: &'static [Family]) -> Self {
         Self { families, samples: vec![String::new(); families.len()], common: Vec::new() }
     }
 
-    /// With labels that every sample has besides its own.
+    /// Adds labels to every sample.
     #[must_use]
     pub fn labelled(self, labels: Labels<'_>) -> Self {
         Self { common: written(labels).collect(), ..self }
     }
 
-    /// Adds a sample. What is not known has none.
+    /// Adds a sample. Unknown values get no sample.
     pub fn add(&mut self, family: &'static str, labels: Labels<'_>, value: f64) {
         let place = self.families.iter().position(|known| known.name == family);
         debug_assert!(place.is_some(), "no family is called {family}");
@@ -67,13 +60,12 @@ impl Exposition {
         let _ = writeln!(samples, "{family}{{{}}} {value}", labels.join(","));
     }
 
-    /// Adds a count.
     #[allow(clippy::cast_precision_loss, reason = "counts of rows are far below 2^53")]
     pub fn count(&mut self, family: &'static str, labels: Labels<'_>, count: i64) {
         self.add(family, labels, count as f64);
     }
 
-    /// The text. A family without samples is left out.
+    /// Renders the metrics, omitting families without samples.
     pub fn text(&self) -> String {
         let mut text = String::new();
         for (family, samples) in self.families.iter().zip(&self.samples) {

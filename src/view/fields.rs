@@ -2,10 +2,11 @@
 
 use std::fmt::Write;
 
-use super::kind::{Column, Kind};
+use super::column::Column;
+use super::kind::Outline;
 
 /// docs/fields.md: each kind with its version and fields.
-pub fn markdown(kinds: &[&Kind]) -> String {
+pub fn markdown(kinds: &[Outline]) -> String {
     let mut text = String::from(PREFACE);
     for kind in kinds {
         let _ = write!(
@@ -18,7 +19,7 @@ pub fn markdown(kinds: &[&Kind]) -> String {
             ids_of(kind)
         );
         text.push_str("\n| field | meaning |\n|---|---|\n");
-        fields(&mut text, "", kind.columns);
+        fields(&mut text, "", &kind.columns);
         if !kind.summary.is_empty() {
             text.push_str("\n| summary | meaning |\n|---|---|\n");
             for (key, doc) in kind.summary {
@@ -29,8 +30,8 @@ pub fn markdown(kinds: &[&Kind]) -> String {
     text
 }
 
-/// Of which rows, where not of all.
-fn ids_of(kind: &Kind) -> String {
+/// Describes which rows `-o ids` prints, if not all.
+fn ids_of(kind: &Outline) -> String {
     let narrowed = kind.columns.iter().filter(|column| !column.ids_of.is_empty());
     narrowed.map(|column| format!(" where `{}` is {}", column.key, column.ids_of.join(" or "))).collect()
 }
@@ -38,7 +39,7 @@ fn ids_of(kind: &Kind) -> String {
 fn fields(text: &mut String, prefix: &str, columns: &[Column]) {
     for column in columns.iter().filter(|column| !column.drawn) {
         let _ = writeln!(text, "| `{prefix}{}` | {} |", column.key, column.doc);
-        fields(text, &format!("{prefix}{}[].", column.key), column.nested);
+        fields(text, &format!("{prefix}{}[].", column.key), &column.nested_columns());
     }
 }
 

@@ -1,58 +1,57 @@
-//! How a table fits a terminal: which columns stay, how wide each may be, where a long text breaks. Knows widths,
-//! not what the cells mean.
+//! Fits a table to the terminal: which columns stay, how wide they are, and where text wraps.
 
 use std::cmp::Reverse;
 
 use unicode_width::UnicodeWidthStr;
 
-use super::kind::Need;
+use super::column::Need;
 use crate::domain::printed::NAMES;
 
 /// Blanks between two columns.
 pub const GAP: usize = 2;
-/// A sentence is not shortened below this, for then it says nothing.
+/// A sentence truncated to less than this would be useless.
 const SHORTEST: usize = 24;
-/// A text is not wrapped into less than this.
+/// The minimum width for wrapping.
 const NARROWEST: usize = 36;
 
-/// A column as it would be with all the room that it wants.
+/// The space that a column asks for.
 #[derive(Clone, Copy, Debug)]
-pub struct Wish {
+pub struct WidthRequest {
     /// The widest of its cells and its heading.
     pub width: usize,
-    /// The least that it can do with: sentences can be shortened, words cannot.
+    /// The minimum width. Sentences can be truncated, but single words cannot.
     pub least: usize,
-    /// How much it is needed.
     pub need: Need,
 }
 
-/// What a text of this width needs at the least.
+/// The minimum width of a text.
 pub fn least(width: usize, is_sentence: bool) -> usize {
     if is_sentence { width.min(SHORTEST) } else { width }
 }
 
-/// What columns of these widths need together.
+/// The total width of these columns, including gaps.
 pub fn total(widths: impl Iterator<Item = usize>) -> usize {
     widths.map(|width| width + GAP).sum::<usize>().saturating_sub(GAP)
 }
 
-/// The width that each column gets; `None` for one that is left out. What is needed most gets its room first; of equals
-/// sentences, which can be shortened, and then the one on the left. Where what has to stay does not fit, the table is wider than
-/// the terminal.
-pub fn fit(wishes: &[Wish], terminal: usize) -> Vec<Option<usize>> {
-    let mut order: Vec<usize> = (0..wishes.len()).collect();
-    order.sort_by_key(|&at| (Reverse(wishes[at].need), wishes[at].least == wishes[at].width));
-    let mut widths = vec![None; wishes.len()];
+/// Assigns each column a width, or `None` if it is dropped.
+///
+/// Columns are served by priority. Ties go to sentences, which can be truncated, and then to the leftmost. If the
+/// mandatory columns do not fit, the table overflows the terminal.
+pub fn fit(requests: &[WidthRequest], terminal: usize) -> Vec<Option<usize>> {
+    let mut order: Vec<usize> = (0..requests.len()).collect();
+    order.sort_by_key(|&at| (Reverse(requests[at].need), requests[at].least == requests[at].width));
+    let mut widths = vec![None; requests.len()];
     let mut room = terminal + GAP;
     for at in order {
-        let Wish { width, least, need } = wishes[at];
+        let WidthRequest { width, least, need } = requests[at];
         if least + GAP <= room || need == Need::Always {
             room = room.saturating_sub(least + GAP);
             widths[at] = Some(width);
         }
     }
     while total(widths.iter().flatten().copied()) > terminal {
-        let long = widths.iter_mut().zip(wishes).filter(|(width, wish)| **width > Some(wish.least));
+        let long = widths.iter_mut().zip(requests).filter(|(width, request)| **width > Some(request.least));
         match long.max_by_key(|(width, _)| **width) {
             Some((width, _)) => *width = width.map(|width| width - 1),
             None => break,
@@ -61,9 +60,9 @@ pub fn fit(wishes: &[Wish], terminal: usize) -> Vec<Option<usize>> {
     widths
 }
 
-/// Breaks a text at blanks into lines of at most `width`.
+/// Wraps text at spaces to at most `width` columns.
 ///
-/// What people copy stays on one line, however long it is: an id, a quotation, and a command that follows a colon.
+/// Things that people copy are never split: ids, quotations, and a command after a colon.
 pub fn wrap(text: &str, width: usize) -> Vec<String> {
     if width < NARROWEST || text.width() <= width {
         return vec![text.to_owned()];
@@ -99,7 +98,7 @@ fn words(text: &str) -> Vec<String> {
     words
 }
 
-/// A .NET type without namespace and assembly, which is what fits: `OrderPlaced`.
+/// Strips the namespace and assembly from a .NET type, leaving `OrderPlaced`.
 pub fn short_type(name: &str) -> &str {
     let full = name.split(',').next().unwrap_or(name).trim();
     // The argument of a generic type has dots of its own.
@@ -108,8 +107,7 @@ pub fn short_type(name: &str) -> &str {
     if begin < end { &full[begin..end] } else { name }
 }
 
-/// An error without the namespace of its .NET exception, which says nothing that is not in the name:
-/// `TimeoutException: no answer`.
+/// Strips the namespace from a .NET exception, leaving `TimeoutException: no answer`.
 pub fn short_error(text: &str) -> &str {
     let end = text.find(|c: char| !c.is_alphanumeric() && !"._+".contains(c)).unwrap_or(text.len());
     let (name, rest) = text.split_at(end);
@@ -122,33 +120,34 @@ pub fn short_error(text: &str) -> &str {
 mod tests {
     use super::*;
 
-    fn wish(width: usize, least: usize, need: Need) -> Wish {
-        Wish { width, least, need }
+    fn request(width: usize, least: usize, need: Need) -> WidthRequest {
+        WidthRequest { width, least, need }
     }
 
     #[test]
-    fn what_is_needed_most_gets_its_room_first_and_of_equals_a_sentence_or_the_left_one() {
+    fn space_goes_by_priority_then_to_sentences_then_left_to_right() {
         use Need::{Always, Least, Less, Most};
-        let wishes = [
-            wish(10, 10, Least),
-            wish(36, 36, Always),
-            wish(12, 12, Least),
-            wish(20, 20, Less),
-            wish(14, 14, Most),
+        let requests = [
+            request(10, 10, Least),
+            request(36, 36, Always),
+            request(12, 12, Least),
+            request(20, 20, Less),
+            request(14, 14, Most),
         ];
-        assert_eq!(fit(&wishes, 100), [Some(10), Some(36), Some(12), Some(20), Some(14)]);
-        assert_eq!(fit(&wishes, 90), [Some(10), Some(36), None, Some(20), Some(14)]);
-        assert_eq!(fit(&wishes, 70), [Some(10), Some(36), None, None, Some(14)]);
-        assert_eq!(fit(&wishes, 30), [None, Some(36), None, None, None]);
-        assert_eq!(fit(&[wish(36, 36, Most), wish(80, 24, Most)], 40), [None, Some(40)]);
+        assert_eq!(fit(&requests, 100), [Some(10), Some(36), Some(12), Some(20), Some(14)]);
+        assert_eq!(fit(&requests, 90), [Some(10), Some(36), None, Some(20), Some(14)]);
+        assert_eq!(fit(&requests, 70), [Some(10), Some(36), None, None, Some(14)]);
+        assert_eq!(fit(&requests, 30), [None, Some(36), None, None, None]);
+        assert_eq!(fit(&[request(36, 36, Most), request(80, 24, Most)], 40), [None, Some(40)]);
     }
 
     #[test]
     fn sentences_are_shortened_the_widest_first_before_a_column_goes() {
-        let wishes = [wish(36, 36, Need::Always), wish(80, 24, Need::Most), wish(30, 24, Need::Least)];
-        assert_eq!(fit(&wishes, 100), [Some(36), Some(30), Some(30)]);
-        assert_eq!(fit(&wishes, 88), [Some(36), Some(24), Some(24)]);
-        assert_eq!(fit(&wishes, 80), [Some(36), Some(42), None]);
+        let requests =
+            [request(36, 36, Need::Always), request(80, 24, Need::Most), request(30, 24, Need::Least)];
+        assert_eq!(fit(&requests, 100), [Some(36), Some(30), Some(30)]);
+        assert_eq!(fit(&requests, 88), [Some(36), Some(24), Some(24)]);
+        assert_eq!(fit(&requests, 80), [Some(36), Some(42), None]);
     }
 
     #[test]

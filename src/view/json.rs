@@ -1,15 +1,14 @@
-//! Cells as JSON. They are serialised where they stand, so that stored JSON keeps its letters.
+//! Serialises cells straight to JSON, so that stored JSON is preserved verbatim.
 
 use serde::ser::{Serialize, SerializeMap, SerializeSeq, Serializer};
 
 use super::cell::{Cell, Rows};
-use super::kind::Column;
+use super::column::Column;
 
 /// One row as an object of the visible columns.
 pub struct Object<'a> {
-    /// The columns of the row.
     pub columns: &'a [Column],
-    /// The indexes of those to write.
+    /// The indexes of the columns to write.
     pub visible: &'a [usize],
     /// A cell for each column.
     pub cells: &'a [Cell],
@@ -52,13 +51,13 @@ impl Serialize for Rows {
         let visible: Vec<usize> = (0..self.columns.len()).collect();
         let mut seq = serializer.serialize_seq(Some(self.rows.len()))?;
         for cells in &self.rows {
-            seq.serialize_element(&Object { columns: self.columns, visible: &visible, cells })?;
+            seq.serialize_element(&Object { columns: &self.columns, visible: &visible, cells })?;
         }
         seq.end()
     }
 }
 
-/// One cell on its own, without the quotes of a text; empty for nothing.
+/// Formats one cell without JSON string quotes. A missing value is empty.
 pub fn plain(cell: &Cell) -> String {
     match cell {
         Cell::None => String::new(),

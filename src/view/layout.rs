@@ -2,7 +2,9 @@
 
 use clap::ValueEnum;
 
-use super::kind::{Column, Kind};
+use super::cell::Cell;
+use super::column::{Column, Lookup};
+use super::kind::{Kind, Outline, Shape};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 
@@ -25,19 +27,17 @@ pub enum Format {
 /// Everything a writer needs to know besides the rows.
 #[derive(Clone, Debug)]
 pub struct Layout {
-    /// The format.
     pub format: Format,
     /// The columns asked for with `--columns`, in that order; all defaults when `None`.
     pub columns: Option<Vec<String>>,
     /// Show wide columns, whole texts and absolute times in tables.
     pub wide: bool,
-    /// Write texts in csv as they are, also what a spreadsheet would run as a formula.
+    /// Write csv text verbatim, even if a spreadsheet would run it as a formula.
     pub exact: bool,
-    /// Columns of the terminal that tables are to fit; `None` where there is none, and with `--wide`.
+    /// The width that tables must fit. `None` without a terminal, or with `--wide`.
     pub width: Option<usize>,
     /// Show absolute times in tables.
     pub absolute: bool,
-    /// Whether a table may use colour.
     pub colour: bool,
     /// Absolute times in local time rather than UTC (tables only).
     pub local: bool,
@@ -53,21 +53,26 @@ impl Layout {
         self.format == Format::Table
     }
 
-    /// Whether this layout shows a column of `kind`, so that what nobody sees need not be worked out.
+    /// Chooses the columns of a report.
     ///
-    /// # Errors
-    /// As [`visible`](Self::visible).
-    pub fn shows(&self, kind: &Kind, key: &str) -> Result<bool> {
-        let visible = self.visible(kind)?;
-        Ok(self.format != Format::Ids && visible.into_iter().any(|index| kind.columns[index].key == key))
+    /// This fails when `--columns` names an unknown one, so a command calls it before it does any work.
+    pub fn shown<R>(&self, kind: &Kind<R>) -> Result<Shown> {
+        self.choose(kind.outline())
     }
 
-    /// The indexes of the columns of `kind` that this layout shows, in order.
-    ///
-    /// # Errors
-    /// Usage, naming the allowed keys, when `--columns` names one that the kind does not have.
-    pub fn visible(&self, kind: &Kind) -> Result<Vec<usize>> {
-        let position = |key: &str| kind.columns.iter().position(|column| column.key == key);
+    /// Like [`shown`](Self::shown), for a report whose cells are worked out already.
+    pub fn choose(&self, outline: Outline) -> Result<Shown> {
+        let visible = self.visible(&outline)?;
+        let is_used = |(index, column): (usize, &Column)| match (self.format, outline.shape) {
+            (Format::Ids, _) => column.key == outline.id || !column.ids_of.is_empty(),
+            (_, Shape::Report(brief)) if brief.by == column.key => true,
+            _ => visible.contains(&index),
+        };
+        let used = outline.columns.iter().enumerate().map(is_used).collect();
+        Ok(Shown { outline, visible, used })
+    }
+
+    fn visible(&self, kind: &Outline) -> Result<Vec<usize>> {
         let Some(keys) = &self.columns else {
             let shown = |column: &Column| {
                 (!column.per_service || self.several_services)
@@ -80,12 +85,35 @@ impl Layout {
         };
         keys.iter()
             .map(|key| {
-                position(key).ok_or_else(|| {
+                kind.position(key).ok_or_else(|| {
                     let known: Vec<_> = kind.columns.iter().map(|column| column.key).collect();
                     Error::usage(format!("unknown column '{key}' for {}", kind.name))
                         .hint(format!("choose from: {}", known.join(", ")))
                 })
             })
             .collect()
+    }
+}
+
+/// The columns of one report that the user gets to see. They decide what is fetched and which cells are worked out.
+#[derive(Clone, Debug)]
+pub struct Shown {
+    pub(super) outline: Outline,
+    /// Indexes into the columns, in the order of the output.
+    pub(super) visible: Vec<usize>,
+    /// For each column, whether the output depends on its cells.
+    used: Vec<bool>,
+}
+
+impl Shown {
+    pub fn needs(&self, lookup: Lookup) -> bool {
+        let mut columns = self.outline.columns.iter().zip(&self.used);
+        columns.any(|(column, used)| *used && column.lookup == Some(lookup))
+    }
+
+    /// One cell for each column of `kind`. Cells that nobody sees stay empty.
+    pub(super) fn cells<R>(&self, kind: &Kind<R>, row: &R) -> Vec<Cell> {
+        let fields = kind.columns.iter().zip(&self.used);
+        fields.map(|(field, used)| if *used { (field.cell)(row) } else { Cell::None }).collect()
     }
 }

@@ -3,6 +3,7 @@
 //! Knows domain values, not where they come from (no store) nor where they go (a `Write`).
 
 mod cell;
+mod column;
 mod delimited;
 mod exposition;
 mod fields;
@@ -15,9 +16,10 @@ mod tone;
 mod writer;
 
 pub use cell::{Cell, Rows, WordAt};
+pub use column::{Column, Field, Lookup};
 pub use exposition::{Exposition, Family};
 pub use fields::markdown as fields_markdown;
 pub use fit::{short_error, short_type, wrap};
-pub use kind::{Brief, Column, Kind, Shape};
-pub use layout::{Format, Layout};
+pub use kind::{Brief, InService, Kind, Outline, Shape};
+pub use layout::{Format, Layout, Shown};
 pub use writer::{Page, Summary, Writer};

@@ -6,9 +6,10 @@ use comfy_table::{CellAlignment, Table, TableStyle};
 use unicode_width::UnicodeWidthStr;
 
 use super::cell::{Cell, Rows, WordAt};
-use super::fit::{GAP, Wish, fit, least, short_error, short_type, total, wrap};
+use super::column::{Column, Need};
+use super::fit::{GAP, WidthRequest, fit, least, short_error, short_type, total, wrap};
 use super::json;
-use super::kind::{Column, Kind, Need, Shape};
+use super::kind::{Outline, Shape};
 use super::layout::Layout;
 use super::tone::Tone;
 use crate::domain::printed::program;
@@ -16,7 +17,7 @@ use crate::domain::tools::duration;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 
-/// Most lines of a text in a record, unless `--wide`; a stack trace fits, an endless one does not push out the rest.
+/// The line limit for text in a record, unless `--wide` is given. It is enough for a normal stack trace.
 const TEXT_LINES: usize = 60;
 /// Width of a full bar, in terminal columns.
 const BAR: usize = 24;
@@ -24,29 +25,29 @@ const BAR: usize = 24;
 /// Writes the rows as the kind's shape says; an empty list as a sentence.
 pub fn write(
     out: &mut dyn Write,
-    kind: &Kind,
+    kind: &Outline,
     visible: &[usize],
     rows: &[Vec<Cell>],
     layout: &Layout,
 ) -> io::Result<()> {
     match kind.shape {
         Shape::List if rows.is_empty() => writeln!(out, "{}", nothing(kind)),
-        Shape::List => list(out, kind.columns, visible, rows, layout),
-        Shape::Advice => advice(out, kind.columns, visible, rows, layout),
+        Shape::List => list(out, &kind.columns, visible, rows, layout),
+        Shape::Advice => advice(out, &kind.columns, visible, rows, layout),
         Shape::Record | Shape::Report(_) => {
             for (index, row) in rows.iter().enumerate() {
                 if index > 0 {
                     writeln!(out)?;
                 }
-                record(out, kind.columns, &shown(kind, visible, row, layout), row, layout)?;
+                record(out, &kind.columns, &shown(kind, visible, row, layout), row, layout)?;
             }
             Ok(())
         }
     }
 }
 
-/// That a list has no rows. Kinds of several rows are named in the plural.
-fn nothing(kind: &Kind) -> String {
+/// The message for an empty list. Kinds with several rows have plural names.
+fn nothing(kind: &Outline) -> String {
     if kind.name.ends_with('s') {
         format!("No {} found.", kind.name.replace('-', " "))
     } else {
@@ -55,9 +56,9 @@ fn nothing(kind: &Kind) -> String {
 }
 
 /// The visible columns of one record: all, unless the row is to be brief.
-fn shown(kind: &Kind, visible: &[usize], row: &[Cell], layout: &Layout) -> Vec<usize> {
+fn shown(kind: &Outline, visible: &[usize], row: &[Cell], layout: &Layout) -> Vec<usize> {
     let Shape::Report(brief) = kind.shape else { return visible.to_vec() };
-    let tells = kind.columns.iter().position(|column| column.key == brief.by);
+    let tells = kind.position(brief.by);
     let value = tells.and_then(|index| match &row[index] {
         Cell::Text(text) => Some(text.as_str()),
         _ => None,
@@ -85,13 +86,13 @@ impl<'r> Lane<'r> {
         Self { column, cells, texts }
     }
 
-    /// Whether any row has it.
+    /// Whether any row has a value in this column.
     fn is_filled(&self) -> bool {
         self.cells.iter().any(|cell| !is_nothing(cell))
     }
 
-    /// Whether it holds sentences that have lines of their own where the table does not fit.
-    fn tells(&self) -> bool {
+    /// Whether this column's sentences move below their rows when the table does not fit.
+    fn can_move_below(&self) -> bool {
         (self.column.whole || self.column.below)
             && self.texts.iter().zip(&self.cells).any(|(text, cell)| is_sentence(cell, text))
     }
@@ -100,12 +101,12 @@ impl<'r> Lane<'r> {
         self.texts.iter().map(|text| text.width()).fold(self.column.key.width(), usize::max)
     }
 
-    fn wish(&self, layout: &Layout) -> Wish {
+    fn width_request(&self, layout: &Layout) -> WidthRequest {
         let needs = |(text, cell): (&String, &&Cell)| least(text.width(), is_sentence(cell, text));
-        // What was asked for by name is shown in any case, and so is what one copies.
+        // Always keep columns that were requested by name, and values that people copy.
         let copied = self.column.whole || self.cells.iter().any(|cell| matches!(cell, Cell::Id(_)));
         let stays = layout.columns.is_some() || (copied && self.column.need == Need::Most);
-        Wish {
+        WidthRequest {
             width: self.width(),
             least: self.texts.iter().zip(&self.cells).map(needs).fold(self.column.key.width(), usize::max),
             need: if stays { Need::Always } else { self.column.need },
@@ -113,7 +114,7 @@ impl<'r> Lane<'r> {
     }
 }
 
-/// Rows under a heading; sentences stand below their rows where the table does not fit the terminal.
+/// Writes rows under a heading. Sentences move below their rows if the table does not fit.
 fn list(
     out: &mut dyn Write,
     columns: &[Column],
@@ -123,12 +124,12 @@ fn list(
 ) -> io::Result<()> {
     let lanes = lanes(columns, visible, rows, layout);
     let fits = layout.width.is_none_or(|width| total(lanes.iter().map(Lane::width)) <= width);
-    let (told, lanes) = lanes.into_iter().partition(|lane| !fits && lane.tells());
-    draw(out, lanes, (&Rest::default(), &told), true, layout)
+    let (told, lanes) = lanes.into_iter().partition(|lane| !fits && lane.can_move_below());
+    draw(out, lanes, (&Overflow::default(), &told), true, layout)
 }
 
-/// Whole rows with the last column always below them; with a heading only where there are several numbers, which nobody could
-/// tell apart, or where columns were asked for by name.
+/// Writes rows with the last column below them. A heading appears only with `--columns`, or to tell several numbers
+/// apart.
 fn advice(
     out: &mut dyn Write,
     columns: &[Column],
@@ -141,21 +142,21 @@ fn advice(
     let (told, mut lanes): (Vec<_>, Vec<_>) =
         lanes.into_iter().partition(|lane| Some(lane.column.key) == last);
     let headed = layout.columns.is_some() || lanes.iter().filter(|lane| lane.column.right).count() > 1;
-    let rest = if headed { Rest::default() } else { Rest::of(&mut lanes, layout) };
+    let rest = if headed { Overflow::default() } else { Overflow::of(&mut lanes, layout) };
     draw(out, lanes, (&rest, &told), headed, layout)
 }
 
-/// The words of the last column that do not fit beside the others. They stand on lines of their own below it.
+/// Text of the last column that wraps onto further lines.
 #[derive(Default)]
-struct Rest {
+struct Overflow {
     /// Where the column begins.
     from: usize,
     /// The further lines of each row.
     lines: Vec<Vec<String>>,
 }
 
-impl Rest {
-    /// Takes it from the column.
+impl Overflow {
+    /// Splits the overflow off the last column.
     fn of(lanes: &mut [Lane<'_>], layout: &Layout) -> Self {
         let (Some(terminal), Some((last, before))) = (layout.width, lanes.split_last_mut()) else {
             return Self::default();
@@ -171,7 +172,7 @@ impl Rest {
     }
 }
 
-/// The visible columns that any row has; what was asked for by name is shown in any case.
+/// The visible columns, without empty ones unless they were requested by name.
 fn lanes<'r>(
     columns: &'r [Column],
     visible: &[usize],
@@ -182,12 +183,11 @@ fn lanes<'r>(
     lanes.filter(|lane| layout.columns.is_some() || lane.is_filled()).collect()
 }
 
-/// Leaves out and shortens what has no room, see [`fit`]; gives the names of the columns that are left out. A pipe has room for
-/// everything.
+/// Drops and truncates columns as [`fit`] decides, and returns the names of those dropped. Pipes have no width limit.
 fn fit_terminal(lanes: &mut Vec<Lane<'_>>, layout: &Layout) -> Vec<&'static str> {
     let Some(terminal) = layout.width else { return Vec::new() };
-    let wishes: Vec<Wish> = lanes.iter().map(|lane| lane.wish(layout)).collect();
-    let mut widths = fit(&wishes, terminal).into_iter();
+    let requests: Vec<WidthRequest> = lanes.iter().map(|lane| lane.width_request(layout)).collect();
+    let mut widths = fit(&requests, terminal).into_iter();
     let mut hidden = Vec::new();
     lanes.retain_mut(|lane| {
         let width = widths.next().flatten();
@@ -202,11 +202,11 @@ fn fit_terminal(lanes: &mut Vec<Lane<'_>>, layout: &Layout) -> Vec<&'static str>
     hidden
 }
 
-/// Draws lanes side by side, and below each row the rest of it and what is told of it.
+/// Draws the columns, with each row's overflow and sentences below it.
 fn draw(
     out: &mut dyn Write,
     mut lanes: Vec<Lane<'_>>,
-    (rest, told): (&Rest, &[Lane<'_>]),
+    (rest, told): (&Overflow, &[Lane<'_>]),
     headed: bool,
     layout: &Layout,
 ) -> io::Result<()> {
@@ -249,7 +249,7 @@ fn draw(
             true => vec![truncate_width(&lane.texts[row], room).into_owned()],
             false => sentences(lane.cells[row], &lane.texts[row]),
         });
-        // A command is to be copied whole.
+        // Never wrap a command, so that it can be copied.
         let lines =
             told.flat_map(|line| if line.starts_with(program()) { vec![line] } else { wrap(&line, room) });
         for (index, line) in lines.enumerate() {
@@ -265,10 +265,10 @@ fn draw(
     Ok(())
 }
 
-/// How far sentences stand in below their row: far enough to belong to it, and all of the terminal is left for them.
+/// The indent of sentences below a row. It is small to leave them most of the width.
 const BELOW: usize = 2;
 
-/// What is told below a row: each text of a list on a line of its own.
+/// The lines to print below a row, one for each list item.
 fn sentences(cell: &Cell, text: &str) -> Vec<String> {
     match cell {
         Cell::None => Vec::new(),
@@ -277,7 +277,7 @@ fn sentences(cell: &Cell, text: &str) -> Vec<String> {
     }
 }
 
-/// Whether a text can be shortened and still says something. Words are whole, for one may want to copy them.
+/// Whether a text is still useful when truncated. Single words stay intact so that they can be copied.
 fn is_sentence(cell: &Cell, text: &str) -> bool {
     match cell {
         Cell::Text(_) => text.contains(' '),
@@ -286,7 +286,6 @@ fn is_sentence(cell: &Cell, text: &str) -> bool {
     }
 }
 
-/// Whether there is nothing to see.
 fn is_nothing(cell: &Cell) -> bool {
     match cell {
         Cell::None => true,
@@ -329,7 +328,7 @@ fn record(
                     writeln!(out, "  … {more} more lines; --wide shows them")?;
                 }
             }
-            // Sentences, which a comma between them would run together.
+            // Sentences get a line each, because commas would run them together.
             Cell::List(list) if list.iter().any(|item| item.contains(' ')) => {
                 let items = list.iter().flat_map(|item| wrap(&escape_terminal(item), room));
                 for (index, line) in items.enumerate() {
@@ -349,7 +348,7 @@ fn record(
         if let Cell::Rows(Rows { columns: nested, rows }) = &row[index] {
             writeln!(out, "\n{}{}", columns[index].key, if rows.is_empty() { ": none" } else { ":" })?;
             if nested.len() == 1 {
-                // A heading would only say again what the line above says.
+                // A heading would only repeat the line above.
                 for row in rows {
                     writeln!(out, "{}", one_line(&nested[0], &row[0], layout))?;
                 }
@@ -363,7 +362,7 @@ fn record(
     Ok(())
 }
 
-/// A cell of a list: the first line of a text, without the namespaces that only a pipe has room for.
+/// Formats a list cell: only the first line, and without namespaces on a terminal.
 fn short(column: &Column, cell: &Cell, layout: &Layout) -> String {
     match cell {
         Cell::Text(text) if !layout.wide && !column.whole => {
@@ -430,21 +429,23 @@ mod tests {
     use super::*;
     use crate::view::Format;
 
-    static CHANGES: Kind = Kind {
-        name: "past-changes",
-        version: 1,
-        doc: "",
-        columns: &[
-            Column::new("id", ""),
-            Column::new("state", ""),
-            Column::new("ticket", ""),
-            Column::new("type", "").type_name().spare(),
-            Column::new("message", "").whole(),
-        ],
-        id: "id",
-        shape: Shape::List,
-        summary: &[],
-    };
+    fn changes() -> Outline {
+        Outline {
+            name: "past-changes",
+            version: 1,
+            doc: "",
+            columns: vec![
+                Column::new("id", ""),
+                Column::new("state", ""),
+                Column::new("ticket", ""),
+                Column::new("type", "").type_name().spare(),
+                Column::new("message", "").whole(),
+            ],
+            id: "id",
+            shape: Shape::List,
+            summary: &[],
+        }
+    }
 
     fn written(rows: &[Vec<Cell>], width: Option<usize>, colour: bool) -> String {
         let layout = Layout {
@@ -460,7 +461,7 @@ mod tests {
             now: Instant::from_unix_micros(0),
         };
         let mut out = Vec::new();
-        write(&mut out, &CHANGES, &[0, 1, 2, 3, 4], rows, &layout).unwrap();
+        write(&mut out, &changes(), &[0, 1, 2, 3, 4], rows, &layout).unwrap();
         String::from_utf8(out).unwrap()
     }
 

@@ -1,21 +1,19 @@
-//! What a colour says: red needs a person, yellow will soon, dim goes on or is done by itself. The word beside it says the
-//! same, for colour is never all there is.
+//! Colours: red needs attention now, yellow soon, and dim needs none. The text always carries the same information.
 
 use anstyle::{AnsiColor, Style};
 use comfy_table::{Attribute, Color};
 
 use super::cell::Cell;
-use super::kind::Column;
+use super::column::Column;
 use crate::domain::tools::instant::Instant;
 
-/// Whether a value needs somebody.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tone {
     /// A person has to act.
     Act,
     /// A person may have to act soon, or has to look.
     Soon,
-    /// It goes on by itself, or is done.
+    /// In progress or finished, with no action needed.
     Rest,
 }
 
@@ -27,7 +25,7 @@ impl Tone {
             Cell::Text(word) => Self::of_word(word),
             Cell::WordAt(word) => Self::of_word(word.word),
             Cell::Flag(true) if column.key == "stalled" => Some(Self::Act),
-            // What never happens by itself waits for a person.
+            // Something that is never due needs a person to act.
             Cell::Time(Instant::Infinity) if column.ahead => Some(Self::Act),
             _ => None,
         }
@@ -58,7 +56,6 @@ impl Tone {
         }
     }
 
-    /// A text in its colour.
     pub fn paint(self, text: &str) -> String {
         let style = match self {
             Self::Act => AnsiColor::Red.on_default(),
@@ -68,7 +65,7 @@ impl Tone {
         format!("{style}{text}{style:#}")
     }
 
-    /// The same as a cell of a table, which has to know how wide it is.
+    /// Colours a table cell. Escape codes in the text would break the table's width calculation.
     pub fn cell(self, text: String) -> comfy_table::Cell {
         let cell = comfy_table::Cell::new(text);
         match self {

@@ -1,4 +1,4 @@
-//! Dual control: what one person may not do alone is refused by the database, whatever way it comes.
+//! Dual control: the database refuses a change that needs two people, whichever client sends it.
 
 use serde_json::Value;
 
@@ -9,17 +9,17 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
-on_every_era!(what_is_to_be_reserved_is_held_once_it_is_approved);
+on_every_era!(a_reservation_starts_only_after_approval);
 
 /// A database in which holding more than two dead letters needs a second person, with `letters` of them.
-struct Guarded {
+struct GuardedDatabase {
     db: TestDatabase,
     /// Two operators who may approve as well: role and URL.
     maria: (String, String),
     omar: (String, String),
 }
 
-impl Guarded {
+impl GuardedDatabase {
     async fn new(letters: usize) -> Self {
         Self::of(TestDatabase::new(Era::C).await, letters).await
     }
@@ -50,7 +50,7 @@ impl Guarded {
             .run()
     }
 
-    /// Maria's hold of all of them, which waits for an approval: its id.
+    /// Has Maria hold all dead letters. Returns the id of the operation, which awaits approval.
     fn hold(&self) -> String {
         let held = self.run(&self.maria, &["dlq", "hold", "--type", "Dual.*", "--yes"]).expect_status(5);
         let id = held.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
@@ -62,7 +62,7 @@ impl Guarded {
         self.run(&self.maria, &["operation", "apply", id, "--yes"])
     }
 
-    /// What psql says to a statement as this person.
+    /// Runs a statement directly as this person.
     async fn sql(&self, who: &(String, String), sql: &str) -> Result<(), String> {
         let mut connection = <sqlx::PgConnection as sqlx::Connection>::connect(&who.1).await.unwrap();
         let ran = sqlx::raw_sql(sqlx::AssertSqlSafe(sql)).execute(&mut connection).await;
@@ -86,11 +86,11 @@ impl Guarded {
 }
 
 #[tokio::test]
-async fn what_needs_a_second_person_waits_until_one_has_approved_it() {
-    let guarded = Guarded::new(3).await;
+async fn a_guarded_change_waits_for_a_second_persons_approval() {
+    let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     assert_eq!((guarded.held().await, guarded.state(&id).await.as_str()), (0, "awaiting-approval"));
-    // Who is to approve it sees what it is about.
+    // The approver can see the items.
     let items = || {
         let shown = Whizbang::new(&guarded.db)
             .env("WHIZBANG_DATABASE_URL", &guarded.omar.1)
@@ -108,21 +108,21 @@ async fn what_needs_a_second_person_waits_until_one_has_approved_it() {
     let done = guarded.apply(&id).expect_status(0).json();
     assert_eq!((&done["summary"]["done"], guarded.held().await), (&Value::from(3), 3));
     assert!(items().iter().zip(&planned).all(|(now, then)| now.0 == then.0 && now.1 == "done"));
-    // It worked once.
+    // The operation cannot be applied twice.
     guarded.apply(&id).expect_status(6);
     guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(6);
     guarded.record_is_whole();
 }
 
 #[tokio::test]
-async fn few_items_are_done_at_once_as_ever() {
-    let guarded = Guarded::new(2).await;
+async fn a_small_change_needs_no_approval() {
+    let guarded = GuardedDatabase::new(2).await;
     guarded.run(&guarded.maria, &["dlq", "hold", "--type", "Dual.*", "--yes"]).expect_status(0);
     assert_eq!(guarded.held().await, 2);
 }
 
-async fn what_is_to_be_reserved_is_held_once_it_is_approved(db: TestDatabase) {
-    let guarded = Guarded::of(db, 3).await;
+async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
+    let guarded = GuardedDatabase::of(db, 3).await;
     let policy = ["policy", "set", "replay", "--over", "2", "--reason", "r", "--yes"];
     Whizbang::new(&guarded.db).args(policy).run().expect_status(0);
     for by_id in [false, true] {
@@ -146,7 +146,7 @@ async fn what_is_to_be_reserved_is_held_once_it_is_approved(db: TestDatabase) {
 
 #[tokio::test]
 async fn nobody_approves_what_they_planned_not_even_through_psql() {
-    let guarded = Guarded::new(3).await;
+    let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     let refused = guarded.run(&guarded.maria, &["operation", "approve", &id, "--yes"]).expect_status(9);
     assert!(refused.stderr.contains("second person"), "{}", refused.stderr);
@@ -168,8 +168,8 @@ async fn nobody_approves_what_they_planned_not_even_through_psql() {
 }
 
 #[tokio::test]
-async fn no_grant_of_an_operator_leads_past_an_approval() {
-    let guarded = Guarded::new(3).await;
+async fn no_operator_grant_bypasses_approval() {
+    let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     guarded
         .db
@@ -231,7 +231,7 @@ async fn no_grant_of_an_operator_leads_past_an_approval() {
     assert_eq!(guarded.held().await, 0);
 }
 
-/// An operation as an operator may begin one, but for one column.
+/// SQL that begins an operation as an operator may, except for one column.
 fn begun(column: &str, value: &str) -> String {
     let era = if column == "era" { "" } else { "era, " };
     let letter = if column == "era" { "" } else { "'C', " };
@@ -243,7 +243,7 @@ fn begun(column: &str, value: &str) -> String {
 
 #[tokio::test]
 async fn an_approval_runs_out_and_can_be_given_again() {
-    let guarded = Guarded::new(3).await;
+    let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
     guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(6);
@@ -263,15 +263,15 @@ async fn an_approval_runs_out_and_can_be_given_again() {
 }
 
 #[tokio::test]
-async fn an_approval_is_of_the_plan_that_was_looked_at() {
-    let guarded = Guarded::new(3).await;
+async fn an_approval_covers_only_the_reviewed_plan() {
+    let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     let decide = format!(
         "SELECT whizbang_operator.decide_operation('{id}', 'another', 'approved', '{{\"reason\": \"r\"}}')"
     );
     assert_eq!(guarded.sql(&guarded.omar, &decide).await, Err("WB002".to_owned()));
     guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
-    // Whoever gets past every trigger still leaves an approval of another plan.
+    // Even with every trigger bypassed, the approval is for a different plan.
     guarded
         .db
         .execute("SET session_replication_role = replica; UPDATE whizbang_operator.operations SET plan_digest = 'x' WHERE plan_digest IS NOT NULL")
@@ -281,8 +281,8 @@ async fn an_approval_is_of_the_plan_that_was_looked_at() {
 }
 
 #[tokio::test]
-async fn what_is_rejected_has_ended() {
-    let guarded = Guarded::new(3).await;
+async fn rejection_ends_an_operation() {
+    let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     guarded.run(&guarded.omar, &["operation", "reject", &id]).expect_status(0);
     assert_eq!(guarded.state(&id).await, "cancelled");
@@ -296,7 +296,7 @@ async fn what_is_rejected_has_ended() {
 
 #[tokio::test]
 async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
-    let guarded = Guarded::new(3).await;
+    let guarded = GuardedDatabase::new(3).await;
     for more in ["", "expires_at = now() - interval '1 second'"] {
         let id = guarded.hold();
         guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
@@ -320,8 +320,8 @@ async fn an_approval_can_be_withdrawn_while_something_is_left_to_do() {
 }
 
 #[tokio::test]
-async fn who_planned_it_may_cancel_it_while_it_waits() {
-    let guarded = Guarded::new(3).await;
+async fn the_planner_may_cancel_a_waiting_operation() {
+    let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     guarded.run(&guarded.maria, &["operation", "cancel", &id]).expect_status(0);
     assert_eq!(guarded.state(&id).await, "cancelled");
@@ -330,7 +330,7 @@ async fn who_planned_it_may_cancel_it_while_it_waits() {
 
 #[tokio::test]
 async fn a_few_ids_wait_as_well_where_the_policy_says_so() {
-    let guarded = Guarded::new(3).await;
+    let guarded = GuardedDatabase::new(3).await;
     let ids: Vec<String> = sqlx::query_scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
         .fetch_all(&mut guarded.db.connect().await)
         .await
@@ -357,7 +357,7 @@ async fn a_few_ids_wait_as_well_where_the_policy_says_so() {
 
 #[tokio::test]
 async fn what_cannot_wait_for_an_approval_says_what_to_do() {
-    let guarded = Guarded::new(1).await;
+    let guarded = GuardedDatabase::new(1).await;
     guarded.db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)").await;
     let letter: String = guarded.db.scalar("SELECT dead_letter_id::text FROM wh_dead_letters").await;
     let edit = |more: &[&str]| {
@@ -382,7 +382,7 @@ async fn what_cannot_wait_for_an_approval_says_what_to_do() {
 
 #[tokio::test]
 async fn broken_glass_is_marked_for_ever() {
-    let guarded = Guarded::new(3).await;
+    let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     let broken = || async {
         guarded
@@ -404,15 +404,15 @@ async fn broken_glass_is_marked_for_ever() {
     let unbreak = "UPDATE whizbang_operator.operations SET glass_broken_at = NULL";
     assert_eq!(guarded.sql(&guarded.maria, unbreak).await, Err("42501".to_owned()));
     guarded.record_is_whole();
-    // Where nobody has to be asked, nothing is broken.
+    // No glass is broken when no approval is needed.
     let one: String = guarded.db.scalar("SELECT dead_letter_id::text FROM wh_dead_letters LIMIT 1").await;
     guarded.run(&guarded.maria, &["dlq", "note", &one, "--yes", "--break-glass", "--text", "x"]);
     assert_eq!(broken().await, 3);
 }
 
 #[tokio::test]
-async fn a_check_warns_of_what_waits_and_for_a_day_of_broken_glass() {
-    let guarded = Guarded::new(3).await;
+async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
+    let guarded = GuardedDatabase::new(3).await;
     let check = |status| {
         let line =
             Whizbang::new(&guarded.db).args(["check", "pending-approvals"]).run().expect_status(status);
@@ -436,7 +436,7 @@ async fn a_check_warns_of_what_waits_and_for_a_day_of_broken_glass() {
 
 #[tokio::test]
 async fn the_policy_is_set_by_its_owner_alone() {
-    let guarded = Guarded::new(2).await;
+    let guarded = GuardedDatabase::new(2).await;
     let rules = || {
         let rules = Whizbang::new(&guarded.db).args(["policy", "show", "-o", "csv"]).run().expect_status(0);
         rules.stdout.lines().skip(1).map(str::to_owned).collect::<Vec<_>>()
@@ -484,7 +484,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
 
 #[tokio::test]
 async fn a_finding_with_money_at_risk_is_settled_by_two() {
-    let guarded = Guarded::new(0).await;
+    let guarded = GuardedDatabase::new(0).await;
     for (details, at_risk) in [
         (r#"{"amount": "12.50"}"#, true),
         (r#"{"Amount_At_Risk": "-0.01", "currency": "EUR"}"#, true),
@@ -535,8 +535,8 @@ async fn a_finding_with_money_at_risk_is_settled_by_two() {
 }
 
 #[tokio::test]
-async fn an_import_goes_on_from_the_very_file_that_was_approved() {
-    let guarded = Guarded::new(3).await;
+async fn an_import_continues_only_from_the_approved_file() {
+    let guarded = GuardedDatabase::new(3).await;
     let lines = Whizbang::new(&guarded.db).args(["dlq", "export"]).run().expect_status(0).stdout;
     guarded
         .db

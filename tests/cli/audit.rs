@@ -1,4 +1,4 @@
-//! The record of operations: who did what, and whether it is whole.
+//! The audit record: who did what, and whether the record is intact.
 
 use std::collections::BTreeSet;
 
@@ -28,7 +28,7 @@ on_every_era!(
     a_list_tells_what_was_taken_back,
     every_column_that_changed_is_shown_and_no_other,
     bodies_show_only_as_raw,
-    an_untouched_audit_is_whole,
+    an_untouched_audit_verifies,
     a_role_that_may_not_see_the_record_can_still_read,
 );
 
@@ -40,7 +40,7 @@ fn ids(output: &Output) -> Vec<&str> {
     output.stdout.lines().collect()
 }
 
-/// Runs a change on a dead letter and gives the operation.
+/// Changes a dead letter and returns the operation id.
 fn change(db: &TestDatabase, verb: &str, id: Uuid, more: &[&str]) -> String {
     let output = Whizbang::new(db)
         .args(["dlq", verb, &id.to_string(), "--reason", "broker was down", "--yes", "-o", "json"])
@@ -130,7 +130,7 @@ async fn a_list_tells_what_was_taken_back(db: TestDatabase) {
     let listed: Vec<_> = list["data"].as_array().unwrap().iter().map(of).collect();
     let [hold, undo] = [json!("hold"), json!("undo")];
     assert_eq!(listed, [(undo, json!(null)), (hold.clone(), json!(null)), (hold, json!(1))]);
-    // What to do next is said to people alone.
+    // Only output for people suggests a next step.
     let table = audit(&db, &["list"]).expect_status(0);
     for told in
         ["1 held", "  > broker was down", "taken back since", &format!("whizbang audit show {undone}")]
@@ -145,7 +145,7 @@ async fn a_list_tells_what_was_taken_back(db: TestDatabase) {
     assert_eq!((items("done"), items("skipped")), (1, 0));
 }
 
-/// The changes that the record of a change of one row shows.
+/// Changes one row and returns the differences that the audit shows.
 fn changes(db: &TestDatabase, verb: &[&str], id: Uuid) -> Vec<String> {
     let id = id.to_string();
     let fixed = [&id, "--reason", "test", "--yes", "-o", "ids"];
@@ -187,7 +187,7 @@ async fn bodies_show_only_as_raw(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn a_record_cannot_steer_the_terminal() {
+async fn a_record_cannot_control_the_terminal() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(
         r"WITH o AS (
@@ -204,7 +204,6 @@ async fn a_record_cannot_steer_the_terminal() {
     }
 }
 
-/// The whole report of `audit verify`.
 fn verdict(db: &TestDatabase) -> Value {
     let output = audit(db, &["verify", "-o", "json"]);
     let verdict = output.json()["data"][0].clone();
@@ -222,7 +221,7 @@ async fn recorded(db: &TestDatabase, records: usize) -> Vec<String> {
     operations
 }
 
-async fn an_untouched_audit_is_whole(db: TestDatabase) {
+async fn an_untouched_audit_verifies(db: TestDatabase) {
     assert_eq!(verdict(&db)["records"], 0);
     recorded(&db, 2).await;
     let id = db.insert(Row::outbox()).await;
@@ -234,7 +233,7 @@ async fn an_untouched_audit_is_whole(db: TestDatabase) {
     assert_eq!((&verdict["records"], &verdict["first"], &verdict["last"]), (&json!(4), &json!(1), &json!(4)));
 }
 
-/// Does what only the owner can, with the triggers off, and checks what verify says.
+/// Tampers with the record as its owner, with triggers off, and checks what `audit verify` reports.
 async fn tampered(sql: &str, record: Value, code: &str) -> String {
     let db = TestDatabase::new(Era::C).await;
     recorded(&db, 5).await;
@@ -255,7 +254,7 @@ async fn a_changed_body_is_named() {
 }
 
 #[tokio::test]
-async fn a_changed_body_with_its_hash_made_anew_is_named_by_the_next_record() {
+async fn a_rehashed_record_is_exposed_by_the_next_one() {
     let sql = "UPDATE audit SET body = replace(body, '\"reason\": \"broker was down\"', '\"reason\": \"routine\"') WHERE sequence = 3;
         UPDATE operations SET reason = 'routine' WHERE operation_id = (SELECT operation_id FROM audit WHERE sequence = 3);
         UPDATE audit SET hash = sha256(previous_hash || convert_to(sequence || E'\\n' || body, 'UTF8')) WHERE sequence = 3";
@@ -326,7 +325,7 @@ async fn a_lost_head_is_named() {
 }
 
 #[tokio::test]
-async fn the_record_takes_no_change_not_even_from_its_owner() {
+async fn even_the_owner_cannot_change_the_record() {
     let db = TestDatabase::new(Era::C).await;
     recorded(&db, 1).await;
     for sql in [
@@ -347,7 +346,7 @@ async fn the_record_takes_no_change_not_even_from_its_owner() {
 }
 
 #[tokio::test]
-async fn an_operator_can_append_only_what_is_his_and_only_to_the_true_chain() {
+async fn an_operator_can_append_only_own_records_to_the_real_chain() {
     let db = TestDatabase::new(Era::C).await;
     recorded(&db, 1).await;
     let (role, url) = db.create_role().await;
@@ -370,7 +369,7 @@ async fn an_operator_can_append_only_what_is_his_and_only_to_the_true_chain() {
     assert!(sqlx::query(append).bind(anothers).execute(&mut operator).await.is_err());
     assert!(sqlx::raw_sql("DELETE FROM whizbang_operator.audit").execute(&mut operator).await.is_err());
 
-    // A table of the session's own under the same name is not found before the true one.
+    // A temporary table of the same name must not shadow the real one.
     sqlx::raw_sql("CREATE TEMPORARY TABLE audit_head AS SELECT true AS only_row, 100::bigint AS sequence, ''::bytea AS hash")
         .execute(&mut operator)
         .await

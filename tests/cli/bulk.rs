@@ -1,4 +1,4 @@
-//! Changes of a selection: planned as one operation, done chunk by chunk, gone on with after any end.
+//! Bulk changes: planned as one operation, applied in chunks, and resumable after any interruption.
 
 mod deploy;
 mod kills;
@@ -23,17 +23,17 @@ use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(
     a_selection_is_replayed_chunk_by_chunk,
-    a_killed_replay_goes_on_where_it_was,
+    a_killed_replay_resumes_where_it_stopped,
     what_a_selection_changed_is_taken_back_by_the_printed_command,
 );
 on_every_era!(
-    chunks_are_larger_where_each_reads_the_outbox_through,
+    chunks_are_larger_when_each_scans_the_whole_outbox,
     a_plan_is_applied_later_and_by_another_person,
-    who_goes_on_needs_no_reason_but_that_of_the_operation,
-    what_was_cancelled_stays_undone,
+    resuming_reuses_the_reason_of_the_operation,
+    cancelled_items_are_not_applied,
     two_who_apply_the_same_operation_share_it,
     an_item_that_cannot_be_replayed_stops_no_other,
-    a_selection_has_to_be_expected_where_nobody_watches,
+    an_unattended_selection_needs_an_expected_count,
     a_selection_that_finds_nothing_leaves_no_record,
     a_person_sees_the_plan_and_may_decline,
     what_a_chunk_recorded_cannot_be_changed_unnoticed,
@@ -74,17 +74,17 @@ fn totals(output: &Output) -> [u64; 5] {
     ["matched", "done", "skipped", "failed", "pending"].map(|name| summary[name].as_u64().unwrap())
 }
 
-/// Of a dead letter whose message is back: from era E on it is recovering until that was handled.
+/// Matches a dead letter whose message is back. From era E on, it stays recovering until the message is handled.
 const IS_BACK: &str = "(recovered_at IS NOT NULL OR recovery_status = 1)";
 
-/// How many of the messages are in the outbox, and of how many dead letters the message is back.
+/// Counts the messages in the outbox and the dead letters whose message is back.
 async fn state(db: &TestDatabase) -> (i64, i64) {
     let waiting = db.scalar("SELECT count(*) FROM wh_outbox WHERE message_type = 'Bulk.Placed'").await;
     let back = db.scalar(&format!("SELECT count(*) FROM wh_dead_letters WHERE {IS_BACK}")).await;
     (waiting, back)
 }
 
-/// The record is whole, and has every item once.
+/// Asserts that the audit is intact and has every item once.
 async fn record_is_whole(db: &TestDatabase, items: i64) {
     Whizbang::new(db).args(["audit", "verify"]).run().expect_status(0);
     let (recorded, messages): (i64, i64) = (
@@ -113,7 +113,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
         db.scalar("SELECT chunks FROM whizbang_operator.operations").await,
     );
     assert_eq!(operation, ("settled".to_owned(), 3));
-    // The plan, and one link a chunk.
+    // One link for the plan, and one per chunk.
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit").await, 4);
     // Per stream in the order of the messages.
     let place = if db.era() == Era::EPlus { "emission_position" } else { "created_at" };
@@ -126,7 +126,7 @@ async fn a_selection_is_replayed_chunk_by_chunk(db: TestDatabase) {
     assert_eq!(unordered, 0);
 }
 
-async fn chunks_are_larger_where_each_reads_the_outbox_through(db: TestDatabase) {
+async fn chunks_are_larger_when_each_scans_the_whole_outbox(db: TestDatabase) {
     fill(&db, 510).await;
     let chunks = async |operation: &Output| -> i32 {
         let id = summary(operation)["operation_id"].as_str().unwrap().to_owned();
@@ -139,7 +139,7 @@ async fn chunks_are_larger_where_each_reads_the_outbox_through(db: TestDatabase)
     let indexed: bool = db.scalar("SELECT to_regclass('idx_outbox_stream_run') IS NOT NULL").await;
     let done = replay(&db, &["--yes", "--expect", "510"]).run().expect_status(0);
     assert_eq!(chunks(&done).await, if indexed { 2 } else { 1 });
-    // What is told to pause looks often.
+    // A paced run checks often.
     fill(&db, 510).await;
     let given = ["--yes", "--expect", "510", "--status", "pending", "--max-waiting", "100000"];
     let paused = replay(&db, &given).run().expect_status(0);
@@ -155,7 +155,7 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     fill(&db, 30).await;
     let operation = plan(&db);
     assert_eq!(state(&db).await, (0, 0));
-    // What dies after the plan does not join it.
+    // A message that dies after planning is not included.
     db.insert(DeadLetter::outbox().message_type("Bulk.Placed")).await;
     let listed = Whizbang::new(&db).args(["operation", "list", "-o", "ids"]).run().expect_status(0);
     assert_eq!(listed.stdout, format!("{operation}\n"));
@@ -174,7 +174,7 @@ async fn a_plan_is_applied_later_and_by_another_person(db: TestDatabase) {
     program(&db, &apply).run().expect_status(6);
 }
 
-async fn who_goes_on_needs_no_reason_but_that_of_the_operation(db: TestDatabase) {
+async fn resuming_reuses_the_reason_of_the_operation(db: TestDatabase) {
     fill(&db, 2).await;
     for (verb, done) in [("cancel", 0), ("apply", 2)] {
         let operation = plan(&db);
@@ -187,7 +187,7 @@ async fn who_goes_on_needs_no_reason_but_that_of_the_operation(db: TestDatabase)
     }
 }
 
-async fn what_was_cancelled_stays_undone(db: TestDatabase) {
+async fn cancelled_items_are_not_applied(db: TestDatabase) {
     fill(&db, 12).await;
     let operation = plan(&db);
     let cancelled = program(&db, &["operation", "cancel", &operation]).run().expect_status(0);
@@ -208,7 +208,7 @@ fn resume(db: &TestDatabase, operation: &str) -> Whizbang {
     program(db, &["operation", "resume", operation, "--yes", "--chunk", "10"])
 }
 
-async fn a_killed_replay_goes_on_where_it_was(db: TestDatabase) {
+async fn a_killed_replay_resumes_where_it_stopped(db: TestDatabase) {
     fill(&db, 200).await;
     let operation = plan(&db);
     let mut killed = 0;
@@ -243,7 +243,7 @@ async fn two_who_apply_the_same_operation_share_it(db: TestDatabase) {
     let runs = [resume(&db, &operation).spawn(), resume(&db, &operation).spawn()];
     for run in runs {
         let output = run.wait();
-        // Who comes too late to do anything is told that it is over.
+        // A process that arrives too late reports that the operation has ended.
         assert!(matches!(output.status, 0 | 6), "{}", output.stderr);
     }
     assert_eq!(totals(&program_show(&db, &operation)), [200, 200, 0, 0, 0]);
@@ -269,7 +269,7 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
     record_is_whole(&db, 20).await;
 }
 
-async fn a_selection_has_to_be_expected_where_nobody_watches(db: TestDatabase) {
+async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
     fill(&db, 101).await;
     let refused = replay(&db, &["--yes"]).run().expect_status(2);
     assert!(refused.stderr.contains("--expect N"), "{}", refused.stderr);
@@ -382,7 +382,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
         program(&db, &[&words[..], &["--dry-run"]].concat()).run().expect_status(0);
         assert_eq!(decided(after).await, 0, "{verb:?}");
         let done = if nth % 2 == 0 {
-            // The options are those of the plan, whoever applies it.
+            // The plan's options hold, whoever applies it.
             let plan = program(&db, &[&words[..], &["--plan-only"]].concat()).run().expect_status(0);
             let operation = summary(&plan)["operation_id"].as_str().unwrap().to_owned();
             program(&db, &["operation", "apply", &operation, "--yes", "--chunk", "5", "--actor", "bea"]).run()
@@ -435,7 +435,7 @@ async fn a_plan_warns_of_what_is_not_seen_in_single_items(db: TestDatabase) {
     assert_eq!(warned(swept), Some(1));
     assert_eq!(warned("older generation than new"), Some(1));
     assert_eq!(warned("arrived 3 times or more"), observed.then_some(1));
-    // What a flag allows is counted all the same.
+    // Items that a flag allows are still counted.
     db.execute("UPDATE wh_dead_letters SET recovery_status = 4 WHERE generation = 'new'").await;
     let given = replay(&db, &["--dry-run", "--override-disposition"]).run().expect_status(0);
     let text = given.stdout;

@@ -1,5 +1,4 @@
-//! Each change looks at what came out before it is committed: where something in the database made another thing of it, it is as
-//! if nothing had been done.
+//! Every change verifies its result before committing, and rolls back if the database did something unplanned.
 
 use serde_json::Value;
 use uuid::Uuid;
@@ -11,9 +10,9 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-on_newer_eras!(what_comes_out_otherwise_than_planned_is_taken_back);
+on_newer_eras!(an_unplanned_result_is_rolled_back);
 
-/// A change, once with a trigger that meddles with it, and then without. Gives the operation.
+/// Runs a change with an interfering trigger, then without. Returns the operation id.
 async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str]) -> String {
     db.execute(&format!(
         "CREATE FUNCTION meddle() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN {meddling}; RETURN NEW; END';
@@ -35,7 +34,7 @@ fn run(db: &TestDatabase, words: &[&str]) -> Output {
     Whizbang::new(db).args(words.iter().copied()).args(flags).run()
 }
 
-async fn what_comes_out_otherwise_than_planned_is_taken_back(db: TestDatabase) {
+async fn an_unplanned_result_is_rolled_back(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {
         let rows = match table {

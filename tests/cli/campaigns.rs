@@ -13,7 +13,7 @@ use crate::support::row::Row;
 on_eras!([era_d D, era_e E, era_e_plus EPlus]
     a_campaign_is_shown_and_a_replay_into_it_warns,
     a_released_cohort_is_recorded_and_comes_back_by_an_undo,
-    a_cohort_of_which_one_may_not_go_stays_as_it_is,
+    one_refused_member_keeps_the_whole_cohort_held,
 );
 
 const ERROR: &str = "f25ebf75bc17019f";
@@ -59,7 +59,7 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
     for _ in 0..3 {
         db.insert(held()).await;
     }
-    // What an operator decided about is none of the cohort.
+    // A dead letter with an operator's decision is not part of the cohort.
     db.insert(held().column("operator_disposition", 2)).await;
     let before = db.checksum_wh_tables().await;
     let release = |more: &[&str]| {
@@ -83,7 +83,7 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
     );
 }
 
-async fn a_cohort_of_which_one_may_not_go_stays_as_it_is(db: TestDatabase) {
+async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     db.insert(held()).await;
     db.insert(held().occurrence_of(schedule, 1)).await;
@@ -95,7 +95,7 @@ async fn a_cohort_of_which_one_may_not_go_stays_as_it_is(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn a_service_without_campaigns_is_told_since_when_there_are_any() {
+async fn a_service_without_campaigns_says_when_they_were_introduced() {
     let db = TestDatabase::new(Era::C).await;
     let shown = run(&db, &["dlq", "campaigns"]).expect_status(0);
     assert!(shown.stderr.contains("since September 2026"), "{}", shown.stderr);

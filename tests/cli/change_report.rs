@@ -1,4 +1,4 @@
-//! What a change says of itself: also where the report cannot be written, nothing was given, or nothing may be done.
+//! The report of a change, including unwritable output, empty input and refused runs.
 
 use std::path::Path;
 
@@ -14,8 +14,8 @@ use crate::support::row::Row;
 on_every_era!(
     a_change_whose_report_cannot_be_written_says_that_it_was_made,
     an_unknown_column_is_refused_before_the_change,
-    ids_of_a_change_are_those_that_it_was_made_to,
-    nothing_to_do_is_a_change_of_nothing,
+    a_change_prints_the_ids_it_applied_to,
+    nothing_to_do_reports_an_empty_change,
     a_dry_run_says_what_would_refuse_the_real_run,
 );
 
@@ -86,7 +86,7 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
     assert!(!made, "refused, and yet migrated");
 }
 
-async fn ids_of_a_change_are_those_that_it_was_made_to(db: TestDatabase) {
+async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
     let (parked, waiting) = (db.insert(Row::outbox().parked()).await.to_string(), waiting_row(&db).await);
     let unknown = Uuid::from_u128(1).to_string();
     let run = |more: &[&str]| -> Output {
@@ -108,7 +108,7 @@ async fn ids_of_a_change_are_those_that_it_was_made_to(db: TestDatabase) {
     assert_eq!(replay.expect_status(0).stdout, promoted);
 }
 
-async fn nothing_to_do_is_a_change_of_nothing(db: TestDatabase) {
+async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
     let verbs: [&[&str]; 11] = [
         &["promote", "-"],
         &["park", "-"],
@@ -175,7 +175,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
 
     db.execute(&format!("ALTER DATABASE {} SET default_transaction_read_only = on", db.name())).await;
     refused(&|words| change(&db, words), 9, "read-only transaction", "connect to the primary");
-    // A session of before may write.
+    // A session opened earlier can still write.
     holder
         .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(format!("ALTER DATABASE {} RESET ALL", db.name()))))
         .await

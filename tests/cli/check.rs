@@ -21,7 +21,7 @@ on_every_era!(
     a_check_that_cannot_know_is_unknown_and_stops_no_other,
     an_acknowledgement_silences_while_nothing_gets_worse,
     parked_rows_past_their_time_are_found,
-    a_check_asks_what_it_said_ahead,
+    a_check_runs_only_the_queries_it_declared,
 );
 
 /// One piece of performance data.
@@ -33,7 +33,7 @@ struct Perf {
     critical: String,
 }
 
-/// An answer of a plugin, read by the rules of the guidelines and nothing else.
+/// Plugin output, parsed strictly by the guidelines.
 #[derive(Debug)]
 struct Answer {
     status: i32,
@@ -155,7 +155,7 @@ async fn each_state_has_its_exit_code(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn whatever_goes_wrong_is_unknown() {
+async fn any_failure_gives_the_unknown_state() {
     let db = TestDatabase::new(Era::C).await;
     let whizbang = || Whizbang::new(&db).args(["check"]);
     for args in [
@@ -265,7 +265,7 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn critical_is_over_unknown_over_warning() {
+async fn critical_outranks_unknown_which_outranks_warning() {
     let db = TestDatabase::new(Era::A).await;
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m")).await;
@@ -292,7 +292,7 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
     assert_eq!(answer.value("dead-letters"), None);
     assert_eq!(answer.long.iter().filter(|line| line.contains(" OK: ")).count(), 11, "{answer:#?}");
     db.execute(&format!("ALTER TABLE {letters} RENAME COLUMN was_recovered_at TO recovered_at")).await;
-    // Several checks rest on one look, which is not tried for each.
+    // Several checks share one query, which is not retried for each.
     db.execute("ALTER TABLE wh_outbox RENAME COLUMN attempts TO was_attempts").await;
     let answer = ask(&db, &[]);
     for name in ["oldest", "poison", "blocked-streams", "backlog"] {
@@ -323,7 +323,7 @@ async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
 }
 
 #[tokio::test]
-async fn open_findings_count_by_how_bad_they_are() {
+async fn open_findings_count_by_severity() {
     let db = TestDatabase::new(Era::C).await;
     let invariants = |severity: &str| {
         format!(
@@ -340,7 +340,7 @@ async fn open_findings_count_by_how_bad_they_are() {
     assert!(never.first.ends_with(": whizbang invariant check"), "{never:#?}");
     run(&warning, &["invariant", "check"]).expect_status(0);
     assert_eq!(ask(&warning, &[]).status, 0);
-    // Of a new one nothing is known, and of one that cannot be asked neither.
+    // The state is unknown for a new invariant and for one that cannot be queried.
     let another = warning.replace("one", "another");
     assert_eq!(ask(&format!("{warning}{another}"), &[]).status, 3);
     db.execute("ALTER TABLE public.wrong RENAME TO away").await;
@@ -360,7 +360,7 @@ async fn open_findings_count_by_how_bad_they_are() {
     let resolve = ["finding", "resolve", "--evidence", "seen to", "--reason", "r", "--yes"];
     Whizbang::new(&db).args(resolve).args(ids.lines()).run().expect_status(0);
     assert_eq!(ask(&critical, &[]).status, 0, "a person settled them");
-    // What is not checked any more says nothing.
+    // An invariant that is no longer checked is ignored.
     db.execute("UPDATE whizbang_operator.invariant_checks SET checked_at = now() - interval '2 days'").await;
     let old = ask(&critical, &[]);
     assert!(old.status == 1 && old.first.ends_with(": whizbang invariant check"), "{old:#?}");
@@ -415,7 +415,7 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
         (&report["data"][0]["state"], &report["data"][0]["acknowledged_by"]),
         (&json!("warning"), &json!("ana"))
     );
-    // It is in the record, which is whole.
+    // The acknowledgement is recorded, and the audit is intact.
     let audit =
         Whizbang::new(&db).args(["audit", "list", "--action", "acknowledge", "-o", "json"]).run().json();
     assert_eq!(
@@ -423,13 +423,13 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
         (&json!("known | since monday"), &Value::Null)
     );
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
-    // Worse: it speaks again. As before: it is silent again.
+    // The check alerts when things get worse, and goes silent when they return to the acknowledged level.
     assert_eq!(ask(&db, &["poison", "-c", "0"]).status, 2, "another state is worse");
     let second = db.insert(poison()).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
     db.execute(&format!("DELETE FROM wh_inbox WHERE message_id = '{second}'")).await;
     assert_eq!(ask(&db, &["poison"]).status, 0);
-    // The last one counts, and it ends.
+    // The latest acknowledgement wins, and it expires.
     acknowledge(&["--until", "+1s", "--reason", "r"]).expect_status(0);
     tokio::time::sleep(std::time::Duration::from_millis(1100)).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
@@ -546,9 +546,9 @@ async fn several_services_answer_together() {
     assert_eq!(many.run().status, 3, "an acknowledgement is about one service");
 }
 
-/// Who is far from the database waits for each message. What a check says in `ahead` and what it asks are written apart: one that
-/// asks for something else, or for more, sends a message of its own.
-async fn a_check_asks_what_it_said_ahead(db: TestDatabase) {
+/// Round trips are slow far from the database. A check declares its queries in `ahead` separately from running them,
+/// and any mismatch costs an extra trip.
+async fn a_check_runs_only_the_queries_it_declared(db: TestDatabase) {
     healthy(&db).await;
     let trips = |check: &str| {
         let proxy = Proxy::new(&db);
@@ -562,14 +562,14 @@ async fn a_check_asks_what_it_said_ahead(db: TestDatabase) {
     // Without sagas it asks nothing.
     let least = trips("stuck-sagas");
     for name in names.chain(["interrupted-operations"]) {
-        // What the search for streams asks depends on what surrounds them, and is one more message.
+        // The stream search depends on an earlier answer, so it takes one more trip.
         assert_eq!(trips(name), least + usize::from(name == "blocked-streams"), "{name}");
     }
 }
 
 /// Three trips: to begin, and into the first check.
 #[tokio::test]
-async fn a_server_that_hangs_in_the_middle_is_answered_for_in_time() {
+async fn check_answers_in_time_when_the_server_hangs() {
     let db = TestDatabase::new(Era::C).await;
     for (unreachable, status) in [(&[][..], 3), (&["--unreachable", "critical"], 2)] {
         for round_trips in [0, 2] {

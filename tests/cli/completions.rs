@@ -1,4 +1,4 @@
-//! What the program answers a shell that asks what can follow.
+//! Dynamic shell completion.
 
 use uuid::Uuid;
 
@@ -10,9 +10,9 @@ use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
 
-on_every_era!(what_the_database_knows_is_offered_with_what_it_means);
+on_every_era!(database_values_are_offered_with_descriptions);
 
-/// Asks as the script of fish does; the cursor is at the end.
+/// Requests completions as the fish script does, with the cursor at the end of the line.
 fn ask(program: Whizbang, line: &str) -> Output {
     let words: Vec<&str> = line.split(' ').collect();
     let program = program.env("WHIZBANG_COMPLETE", "fish").args([words.len().to_string()]).args(words);
@@ -31,7 +31,7 @@ fn offered(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
     output.stdout.lines().map(parted).collect()
 }
 
-async fn what_the_database_knows_is_offered_with_what_it_means(db: TestDatabase) {
+async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let message = db.insert(Row::outbox().stream(stream).failed("it's \"odd\": a\tb\nmore").parked()).await;
     let letter = db.insert(DeadLetter::outbox().reason(3).message_type("Orders.Placed")).await.to_string();
@@ -59,7 +59,7 @@ async fn what_the_database_knows_is_offered_with_what_it_means(db: TestDatabase)
 }
 
 #[tokio::test]
-async fn without_an_answer_of_the_database_nothing_is_said() {
+async fn completion_is_silent_when_the_database_does_not_answer() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox()).await;
     let stalled = Proxy::new(&db);

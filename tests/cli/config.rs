@@ -61,7 +61,7 @@ fn check_of_good_settings_says_where_commands_go() {
 }
 
 #[tokio::test]
-async fn a_typo_in_the_file_stops_only_who_needs_the_file() {
+async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(Row::outbox()).await.to_string();
     let typo =
@@ -78,7 +78,7 @@ async fn a_typo_in_the_file_stops_only_who_needs_the_file() {
     );
     run(unnamed(), &["overview", "--database-url", &db.url()]).expect_status(0);
     run(named(), &["config", "show"]).expect_status(0);
-    // Which keys to redact stands in the file.
+    // The file is needed because it lists the keys to redact.
     let output = run(named(), &["message", "show", &id, "--payload"]).expect_status(78);
     assert_eq!(output.stdout, "");
     run(named(), &["message", "show", &id, "--raw"]).expect_status(0);
@@ -91,7 +91,7 @@ async fn a_typo_in_the_file_stops_only_who_needs_the_file() {
 }
 
 #[test]
-fn a_file_that_cannot_be_used_is_told_with_its_line_and_exits_78() {
+fn a_file_that_cannot_be_used_is_reported_with_its_line_and_exits_78() {
     for (text, told) in [
         ("[profile.live\n", "line 1: "),
         ("default_profile = \"gone\"\n", "no profile `gone`"),

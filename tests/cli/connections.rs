@@ -1,5 +1,4 @@
-//! How the program finds its server, and what protects the way there: real servers with certificates, a standby, a name that
-//! leads elsewhere.
+//! Finding the server and securing the connection, tested with real certificates, a standby and a redirected host name.
 
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
@@ -14,13 +13,12 @@ use crate::support::command::{Output, Whizbang};
 /// A certificate as OpenSSL made it for years, without extensions, and its key.
 const VERSION_1: &str = include_str!("../fixtures/certificates/version_1.pem");
 
-/// A server of this test alone.
-struct Alone {
+struct PrivateServer {
     server: OwnedServer,
     folder: TempDir,
 }
 
-impl Alone {
+impl PrivateServer {
     fn start(folder: TempDir) -> Self {
         let spec = ServerSpec {
             folder: folder.path().to_path_buf(),
@@ -43,7 +41,7 @@ impl Alone {
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
-    /// Has it read its settings and certificates anew, which is done once a new session says so.
+    /// Reloads settings and certificates, and waits until a new session sees them.
     fn reload(&self) {
         let loaded = || self.ask("SELECT pg_conf_load_time()");
         let before = loaded();
@@ -51,7 +49,7 @@ impl Alone {
         while loaded() == before {}
     }
 
-    /// Shows a certificate from here on.
+    /// Makes the server present this certificate.
     fn show(&self, certificate: &str, key: &str) {
         let owner = fs::metadata(self.data()).unwrap();
         for (name, text) in [("server.crt", certificate), ("server.key", key)] {
@@ -78,7 +76,7 @@ fn doctor(url: &str) -> Output {
     Whizbang::without_database().env("DATABASE_URL", url).args(["doctor", "-o", "json"]).run()
 }
 
-/// What `doctor` says of one thing.
+/// The result of one `doctor` check.
 fn found(output: Output, check: &str) -> String {
     let report = output.expect_status(0).json();
     let findings = report["data"].as_array().unwrap().iter();
@@ -92,18 +90,18 @@ fn shell(folder: &Path, command: &str) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// What stands in backquotes in a text, in its order.
+/// The backquoted parts of a text, in order.
 fn quoted(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).collect()
 }
 
 #[test]
-fn a_server_is_verified_by_its_name_wherever_it_is_reached_and_a_bad_certificate_is_mended_as_told() {
-    let server = Alone::start(tempfile::tempdir().unwrap());
+fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
+    let server = PrivateServer::start(tempfile::tempdir().unwrap());
     server.show(VERSION_1, VERSION_1);
     let output = server.doctor("db.example", "sslmode=require").expect_status(8);
     assert!(output.stderr.contains("certificate is of version 1"), "{}", output.stderr);
-    // As it is printed, but for psql, which has to find this server.
+    // Run the advice as printed, except that psql is pointed at this server.
     let told = output.stderr.replace('\n', " ");
     let remedy = quoted(&told).into_iter().find(|command| command.starts_with("openssl")).unwrap().to_owned();
     shell(&server.data(), &remedy);
@@ -124,7 +122,7 @@ fn a_server_is_verified_by_its_name_wherever_it_is_reached_and_a_bad_certificate
         assert!(output.stderr.contains("not for the name other.example"), "{}", output.stderr);
     }
 
-    // What a managed service prints, and what is told to write in its place.
+    // The parameters that a managed service hands out, and the replacement that we suggest.
     let service = "sslmode=require&channel_binding=require";
     let output = server.doctor("db.example", service).expect_status(78);
     let told = output.stderr.replace('\n', " ");
@@ -140,8 +138,8 @@ fn a_server_is_verified_by_its_name_wherever_it_is_reached_and_a_bad_certificate
 }
 
 #[test]
-fn of_several_servers_the_first_that_will_do_is_taken() {
-    let mut primary = Alone::start(tempfile::tempdir().unwrap());
+fn the_first_suitable_server_is_used() {
+    let mut primary = PrivateServer::start(tempfile::tempdir().unwrap());
     let copy = tempfile::tempdir().unwrap();
     drop(primary.server);
     shell(
@@ -151,8 +149,8 @@ fn of_several_servers_the_first_that_will_do_is_taken() {
             primary.folder.path().display()
         ),
     );
-    primary = Alone::start(primary.folder);
-    let standby = Alone::start(copy);
+    primary = PrivateServer::start(primary.folder);
+    let standby = PrivateServer::start(copy);
     let (first, second) = (standby.server.port(), primary.server.port());
     // Nothing listens at port 1.
     let servers = format!("127.0.0.1:1,127.0.0.1:{first},127.0.0.1:{second}");
@@ -181,8 +179,8 @@ fn of_several_servers_the_first_that_will_do_is_taken() {
 }
 
 #[test]
-fn services_passwords_and_strings_of_dotnet_lead_to_the_server() {
-    let server = Alone::start(tempfile::tempdir().unwrap());
+fn services_passwords_and_dotnet_connection_strings_work() {
+    let server = PrivateServer::start(tempfile::tempdir().unwrap());
     let (password, port) = (server.server.password().unwrap(), server.server.port());
     server.ask("CREATE ROLE ann LOGIN PASSWORD 'a@b#c;d'");
     let program = || Whizbang::without_database().args(["doctor", "-o", "json"]);

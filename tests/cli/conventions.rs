@@ -39,8 +39,8 @@ async fn usage_comes_before_approval_and_approval_before_refusals(db: TestDataba
 }
 on_every_era!(usage_comes_before_approval_and_approval_before_refusals);
 
-/// What only the server's clock or its rows tell to be wrong is usage all the same.
-async fn usage_that_the_server_tells_comes_before_approval_too(db: TestDatabase) {
+/// A mistake that only the server's clock or rows reveal is still a usage error.
+async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase) {
     let id = waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let past = "2020-01-01T00:00:00Z";
@@ -68,7 +68,7 @@ async fn usage_that_the_server_tells_comes_before_approval_too(db: TestDatabase)
     }
     assert_eq!(audit_records(&db).await, 0);
 }
-on_every_era!(usage_that_the_server_tells_comes_before_approval_too);
+on_every_era!(usage_errors_found_on_the_server_also_precede_approval);
 
 async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDatabase) {
     let good = waiting_row(&db).await;
@@ -86,11 +86,11 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
 }
 on_every_era!(one_unknown_id_among_good_ones_is_partial_and_totals_add_up);
 
-async fn what_became_of_a_row_has_the_width_of_the_terminal(db: TestDatabase) {
+async fn a_row_outcome_fits_the_terminal_width(db: TestDatabase) {
     let output = park(&db, &[&waiting_row(&db).await, "--reason", "r", "--yes"]).expect_status(0);
     assert_eq!(output.stdout.lines().nth(1), Some("  > parked: it does not run until it is unparked"));
 }
-on_every_era!(what_became_of_a_row_has_the_width_of_the_terminal);
+on_every_era!(a_row_outcome_fits_the_terminal_width);
 
 async fn a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed(db: TestDatabase) {
     let id = waiting_row(&db).await;
@@ -217,14 +217,14 @@ async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {
 }
 on_every_era!(pages_follow_each_other_without_gap_or_repetition);
 
-async fn a_number_that_is_too_small_is_answered_with_the_least_one(db: TestDatabase) {
+async fn the_error_for_a_too_small_number_names_the_minimum(db: TestDatabase) {
     for (words, least) in [(["dlq", "list", "--limit=0"], 1), (["poison", "list", "--min-attempts=-1"], 0)] {
         let refused = Whizbang::new(&db).args(words).run().expect_status(2);
         let told = format!("give a whole number, {least} or more");
         assert!(refused.stderr.contains(&told), "{}", refused.stderr);
     }
 }
-on_every_era!(a_number_that_is_too_small_is_answered_with_the_least_one);
+on_every_era!(the_error_for_a_too_small_number_names_the_minimum);
 
 async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
     let type_name = "Company.Shop.Orders.Contracts.Events.OrderPlaced, Company.Shop.Orders.Contracts";
@@ -236,7 +236,7 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
     let line = shown.stdout.lines().find(|line| line.contains(&id.to_string())).unwrap();
     assert!(line.contains("OrderPlaced") && shown.stdout.contains("  > a long error"), "{}", shown.stdout);
     assert!(shown.stdout.contains("(no room for "), "{}", shown.stdout);
-    // A pipe has all the room in the world, and scripts cut for themselves.
+    // Piped output is never truncated.
     let piped = Whizbang::new(&db).args(["poison", "list"]).run().expect_status(0);
     assert!(piped.stdout.contains("CREATED_AT") && !piped.stdout.contains("no room"), "{}", piped.stdout);
 }

@@ -93,7 +93,7 @@ fn without_server_programs_it_says_what_to_install() {
 }
 
 #[tokio::test]
-async fn the_incident_looks_like_life() {
+async fn the_incident_is_realistic() {
     let demo = Demo::new();
     demo.run(&["demo", "start"]).expect_status(0);
     let db = &mut demo.connect().await;
@@ -138,7 +138,7 @@ async fn the_incident_looks_like_life() {
     ] {
         assert!(number(db, sql).await > 0, "{what}");
     }
-    // They are renewed, and not written ahead.
+    // Heartbeats are renewed, not dated in the future.
     assert_eq!(
         number(db, "SELECT count(*) FROM wh_service_instances WHERE last_heartbeat_at > clock_timestamp()")
             .await,
@@ -199,7 +199,7 @@ async fn the_instances_live_as_long_as_the_server_and_the_vanished_one_stays_gon
     assert_eq!(number(db, sessions).await, 1);
 }
 
-/// A blocked stream: what finds its head, what finds the followers of that head ($1), what frees it ($1).
+/// Queries for a blocked stream: find its head, find the followers of head $1, and free head $1.
 struct Blocked {
     cause: &'static str,
     head: &'static str,
@@ -318,7 +318,7 @@ fn every_step_of_the_tour_succeeds() {
     assert!(end.contains("processed") && !end.contains("still waiting"), "{end}");
 }
 
-/// The ways in which sagas fail, each with what finds checkouts that fail so.
+/// Saga failure modes, each with SQL that finds the affected checkouts.
 const FAILURES: [(&str, &str); 9] = [
     (
         "a transient error",
@@ -407,7 +407,7 @@ fn every_list_fits_a_terminal_of_100_columns() {
         // Colours would be counted.
         let program = program.env("NO_COLOR", "1").args(["--profile", "demo"]).args(list.split(' '));
         let shown = program.spawn_on_terminal().finish();
-        // Commands and cursors are copied, so that the terminal alone may break them.
+        // Commands and cursors get copied, so only the terminal may wrap them.
         let copied = |line: &str| line.contains("whizbang ") || line.starts_with("more follow");
         for line in shown.stdout.lines().filter(|line| !copied(line)) {
             assert!(line.chars().count() <= 100, "{list}: {line}\n{}", shown.stdout);
@@ -428,7 +428,7 @@ fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
 }
 
 #[tokio::test]
-async fn a_worker_processes_what_the_broker_held_up_and_leaves_nothing_in_its_hands() {
+async fn a_worker_clears_the_broker_backlog_and_keeps_no_leases() {
     let demo = Demo::new();
     let refused = demo.run(&["demo", "work"]).expect_status(8);
     assert!(refused.stderr.contains("whizbang demo start"), "{}", refused.stderr);
@@ -501,7 +501,7 @@ fn ctrl_c_in_the_tour_leaves_a_whole_record_and_a_running_server() {
         std::thread::sleep(Duration::from_millis(2));
     }
     std::thread::sleep(Duration::from_millis(30));
-    // Its id may be another process's once it has ended.
+    // The process id may be reused once the tour has exited.
     if !tour.is_running() {
         panic!("the tour has ended before: {:?}", tour.wait());
     }

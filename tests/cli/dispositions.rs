@@ -24,7 +24,7 @@ on_every_era!(
     unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay,
     unhold_brings_back_the_recovery_time_from_before_the_hold,
     a_recovery_time_from_before_another_hold_is_not_brought_back,
-    what_another_service_held_says_nothing_here,
+    a_hold_by_another_service_is_ignored,
     another_services_dead_letter_is_not_handed_to_this_one,
     a_dead_letter_of_unknown_owner_is_handed_over_only_when_said_so,
     what_was_given_up_stays_so_without_override,
@@ -39,14 +39,14 @@ on_every_era!(
     a_dry_run_changes_and_records_nothing,
     a_refusal_leaves_one_record_and_changes_nothing,
     usage_and_missing_approval_leave_no_record,
-    of_two_operators_at_once_one_holds,
+    only_one_of_two_concurrent_holds_succeeds,
     a_change_that_cannot_be_recorded_is_not_made,
     a_broken_audit_stops_every_change,
     a_locked_dead_letter_is_a_conflict,
     the_row_before_can_be_restored_from_the_record,
-    another_dead_letter_that_brings_the_message_back_is_told,
+    another_dead_letter_that_brings_the_message_back_is_reported,
     what_the_service_would_run_twice_is_not_handed_over,
-    what_came_back_before_it_died_does_not_stand_against_handing_over,
+    an_earlier_recovery_does_not_prevent_a_handover,
 );
 
 fn dlq(db: &TestDatabase, args: &[&str]) -> Whizbang {
@@ -249,7 +249,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
             assert!(output.stdout.contains("gave it up"), "{output:?}");
         }
         run(&db, &["unhold", &id, "--override-disposition", "--break-at-most-once"]).expect_status(0);
-        // What the service already may run needs no flag to be kept from it.
+        // Holding needs no flag, even if the service may already run the message.
         run(&db, &["hold", &id]).expect_status(0);
     }
 }
@@ -264,7 +264,7 @@ async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     assert!(lines[1].ends_with("Z ana: called the broker team") && lines[1].starts_with("20"), "{notes}");
     assert!(lines[2].ends_with("Z ana: they answered: größer"), "{notes}");
     assert_eq!(state(&db, id).await, (0, 0));
-    // The text was forgotten: what stands last is an id.
+    // The text is missing: the last argument is an id.
     let forgotten = run(&db, &["note", &id.to_string()]).expect_status(2);
     assert!(forgotten.stderr.contains("the note is missing"), "{}", forgotten.stderr);
     for text in ["-", "two\nlines", "\u{1b}[2J", "\u{202e}gnihton", "  "] {
@@ -372,7 +372,7 @@ async fn usage_and_missing_approval_leave_no_record(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
 }
 
-async fn of_two_operators_at_once_one_holds(db: TestDatabase) {
+async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let mut worker = db.connect().await;
     let mut lock = worker.begin().await.unwrap();
@@ -459,7 +459,7 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
     assert_eq!(db.scalar::<Value>(row).await, before);
 }
 
-async fn another_dead_letter_that_brings_the_message_back_is_told(db: TestDatabase) {
+async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
     let message = Uuid::now_v7();
     let other = db.insert(DeadLetter::inbox().source(message).at("-2h")).await;
     let newest = db.insert(DeadLetter::inbox().source(message).at("-1h")).await.to_string();
@@ -485,14 +485,14 @@ async fn another_dead_letter_that_brings_the_message_back_is_told(db: TestDataba
     }
 }
 
-/// Verbs after which the service may run a message, now or by and by.
+/// Verbs that let the service run a message, now or later.
 const HANDOVERS: [&[&str]; 3] = [&["unhold"], &["retry-by-service"], &["hold", "--until-deploy"]];
 
 async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
     for table in WorkTable::ALL {
         let work = table.row();
         let message = work.key();
-        // Disposition 3 can be overridden; that the message runs twice cannot.
+        // Disposition 3 can be overridden, but the objection to running twice cannot.
         let older = table.dead_letter().source(message).at("-2h").status(2);
         let older = db.insert(older.column("operator_disposition", 3)).await;
         let newer = db.insert(table.dead_letter().source(message).at("-1h").status(2)).await;
@@ -517,7 +517,7 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
     }
 }
 
-async fn what_came_back_before_it_died_does_not_stand_against_handing_over(db: TestDatabase) {
+async fn an_earlier_recovery_does_not_prevent_a_handover(db: TestDatabase) {
     let message = Uuid::now_v7();
     let dead = |at| DeadLetter::outbox().source(message).at(at);
     let recovered = dead("-3h").status(3).column("recovered_at", crate::support::row::time("-2h"));
@@ -547,7 +547,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
             assert!(output.stdout.contains("service 'billing_svc'"), "{}", output.stdout);
         }
         assert_eq!(before, db.checksum_wh_tables().await);
-        // To keep it from the wrong service needs nothing; whose it is is said.
+        // Keeping it from the wrong service needs no flag. The report names the owner.
         let output = run(&db, &["give-up", &id, "--schema", "orders_svc", "-o", "json"]).expect_status(0);
         assert!(
             output.json()["data"][0]["warnings"].to_string().contains("billing_svc"),
@@ -579,7 +579,7 @@ async fn a_dead_letter_of_unknown_owner_is_handed_over_only_when_said_so(db: Tes
 
 async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDatabase) {
     let later = "2126-01-01T00:00:00Z";
-    // By us, and then by the service: after its own recovery failed, or after a deploy.
+    // Held by us and then by the service, after a failed recovery or a deploy.
     for since in ["", "recovery_attempts = recovery_attempts + 1", "retried_on_generations = '{next}'"] {
         let id = db.insert(DeadLetter::inbox().column("next_recovery_at", later)).await;
         run(&db, &["hold", &id.to_string()]).expect_status(0);
@@ -595,7 +595,7 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
     }
 }
 
-async fn what_another_service_held_says_nothing_here(db: TestDatabase) {
+async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
     let id =
         db.insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z")).await.to_string();
     run(&db, &["hold", &id]).expect_status(0);

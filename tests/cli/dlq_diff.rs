@@ -12,10 +12,10 @@ use crate::support::row::Row;
 on_every_era!(
     two_dead_letters_differ_place_by_place,
     equal_documents_have_no_differences_however_they_are_written,
-    a_secret_that_changed_is_told_and_not_shown,
+    a_secret_that_changed_is_reported_and_not_shown,
     one_dead_letter_is_compared_with_its_event,
     the_id_of_a_message_means_its_newest_dead_letter,
-    what_there_is_nothing_to_compare_with_is_refused,
+    a_diff_without_a_counterpart_is_refused,
 );
 
 fn diff(db: &TestDatabase, ids: &[Uuid], args: &[&str]) -> Output {
@@ -92,7 +92,7 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
     assert!(output.stdout.contains(&format!("{long}.0")) && output.stdout.contains(&format!("{long}1")));
 }
 
-async fn a_secret_that_changed_is_told_and_not_shown(db: TestDatabase) {
+async fn a_secret_that_changed_is_reported_and_not_shown(db: TestDatabase) {
     let with = |secret: &str| {
         DeadLetter::outbox()
             .body(json!({"user": {"password": secret, "name": "Ann"}, "card": {"number": secret}}))
@@ -142,7 +142,7 @@ async fn the_id_of_a_message_means_its_newest_dead_letter(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["right"], 2);
 }
 
-async fn what_there_is_nothing_to_compare_with_is_refused(db: TestDatabase) {
+async fn a_diff_without_a_counterpart_is_refused(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox()).await;
     let unknown = Uuid::now_v7();
     for (ids, told) in [

@@ -1,4 +1,4 @@
-//! `dlq export`: every column to the letter, pages, files that are whole or not there.
+//! `dlq export`: exact columns, paging and atomic files.
 
 use std::fs;
 
@@ -13,12 +13,12 @@ use crate::{on_eras, on_every_era};
 
 on_every_era!(
     every_column_goes_out_as_the_server_writes_it,
-    csv_has_every_column_and_tells_nothing_from_an_empty_text,
+    csv_has_every_column_and_distinguishes_null_from_empty,
     what_the_filter_leaves_out_is_not_exported,
     ids_of_dead_letters_and_of_messages_are_exported_alone,
     a_file_is_whole_or_not_there_and_never_replaced_by_accident,
     no_transaction_is_open_while_the_reader_is_slow,
-    an_export_is_of_one_service_and_of_a_format_that_holds_all,
+    an_export_needs_one_service_and_a_lossless_format,
 );
 // It takes long: two eras are enough.
 on_eras!([era_c C, era_e_plus EPlus] an_export_takes_as_many_pages_as_it_needs);
@@ -58,7 +58,7 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
     }
 }
 
-async fn csv_has_every_column_and_tells_nothing_from_an_empty_text(db: TestDatabase) {
+async fn csv_has_every_column_and_distinguishes_null_from_empty(db: TestDatabase) {
     assert_eq!(export(&db, &["-o", "csv"]).expect_status(0).stdout.lines().count(), 1);
     let id = db.insert(DeadLetter::inbox().error("a,\"b\"\nc").column("operator_notes", "")).await;
     let output = export(&db, &["-o", "csv"]).expect_status(0).stdout;
@@ -119,7 +119,7 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
 
 async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
-    // More rows than the first page takes, and then rows of which few have room on one.
+    // More rows than fit on the first page, then rows so large that few fit on a page.
     db.execute(
         "INSERT INTO wh_dead_letters SELECT (jsonb_populate_record(NULL::wh_dead_letters, to_jsonb(d) || jsonb_build_object('dead_letter_id', gen_random_uuid()))).*
          FROM wh_dead_letters AS d CROSS JOIN generate_series(1, 2500)",
@@ -187,7 +187,7 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
     running.join().unwrap();
 }
 
-async fn an_export_is_of_one_service_and_of_a_format_that_holds_all(db: TestDatabase) {
+async fn an_export_needs_one_service_and_a_lossless_format(db: TestDatabase) {
     for format in ["json", "ids"] {
         let refused = export(&db, &["-o", format]).expect_status(2);
         assert!(refused.stderr.contains("ndjson or csv"), "{}", refused.stderr);

@@ -16,7 +16,7 @@ on_every_era!(
     a_group_has_its_count_its_streams_and_its_times,
     the_signature_of_a_group_finds_its_dead_letters,
     an_error_is_new_when_it_first_came_up_under_the_newest_generation,
-    an_error_without_a_type_is_known_from_what_the_filter_leaves_out_too,
+    an_untyped_error_is_recognized_from_filtered_out_rows_too,
     errors_that_say_nothing_are_a_group_without_a_signature,
     the_greatest_groups_come_first_and_the_rest_is_counted,
     groups_of_several_services_stay_apart,
@@ -56,7 +56,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
     assert_eq!((&found[0]["count"], &found[0]["work_rows"]), (&json!(3), &json!(3)));
     assert_eq!(groups(&db, &[])[0]["work_rows"], Value::Null);
 
-    // An error that only work rows have is a group of no dead letters.
+    // An error seen only in work rows forms a group with zero dead letters.
     db.insert(Row::outbox().failed("System.FormatException: no such currency")).await;
     let found = groups(&db, &["--work"]);
     assert_eq!(found.len(), 2);
@@ -125,7 +125,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
     db.insert(letter(fresh, "2.0", "-1h")).await;
     // An instance of the build before may still run, and die last.
     db.insert(letter(known, "1.0", "-1m")).await;
-    // What the filter leaves out makes nothing new; under the newest generation nobody may have died of what passes.
+    // Filtering must not make an error look new. The newest generation may have no matching dead letters.
     for filter in [
         &[][..],
         &["--status", "pending"],
@@ -146,7 +146,7 @@ async fn an_error_is_new_when_it_first_came_up_under_the_newest_generation(db: T
     }
 }
 
-async fn an_error_without_a_type_is_known_from_what_the_filter_leaves_out_too(db: TestDatabase) {
+async fn an_untyped_error_is_recognized_from_filtered_out_rows_too(db: TestDatabase) {
     let letter = |error: &str, generation: &str, at: &str| {
         DeadLetter::outbox().error(error).generation(generation).at(at)
     };

@@ -1,4 +1,4 @@
-//! `dlq import`: what an export wrote comes back to the letter, held, once, and over nothing.
+//! `dlq import`: exported rows come back exactly, held, only once, and without overwriting anything.
 
 use std::time::Duration;
 
@@ -13,13 +13,13 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 on_every_era!(
-    what_was_exported_comes_back_to_the_letter,
-    csv_comes_back_to_the_letter_too,
-    what_is_not_settled_comes_in_held,
+    an_export_round_trips_exactly,
+    csv_round_trips_exactly,
+    unsettled_dead_letters_are_imported_as_held,
     a_second_import_changes_nothing,
     what_would_be_overwritten_is_refused,
-    a_line_that_is_no_dead_letter_stops_all_before_anything_is_changed,
-    what_the_table_cannot_hold_fails_alone,
+    an_invalid_line_stops_the_import_before_any_change,
+    a_row_that_does_not_fit_the_table_fails_alone,
     a_dry_run_imports_nothing,
     many_come_in_chunk_by_chunk_as_one_operation,
     an_import_that_was_killed_is_resumed_from_its_file,
@@ -42,7 +42,7 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
         .run()
 }
 
-async fn csv_comes_back_to_the_letter_too(db: TestDatabase) {
+async fn csv_round_trips_exactly(db: TestDatabase) {
     insert_some(&db).await;
     let before = db.checksum_wh_tables().await;
     let csv = whole(&db, "csv");
@@ -56,7 +56,7 @@ async fn csv_comes_back_to_the_letter_too(db: TestDatabase) {
     }
     let again = import(&db, &csv, &["--as-they-were", "--yes"]).expect_status(6);
     assert_eq!(again.json()["summary"]["skipped"], count);
-    // What is wrong is told by its line, before anything is changed.
+    // Errors are reported with their line number before anything changes.
     let heading = csv.lines().next().unwrap();
     for (text, status, why) in [
         ("dead_letter_id\r\n1\r\n".to_owned(), 7, "has no column"),
@@ -103,7 +103,7 @@ async fn insert_some(db: &TestDatabase) -> Vec<Uuid> {
     vec![odd, recovered, db.insert(DeadLetter::perspective().status(4)).await]
 }
 
-async fn what_was_exported_comes_back_to_the_letter(db: TestDatabase) {
+async fn an_export_round_trips_exactly(db: TestDatabase) {
     insert_some(&db).await;
     let before = db.checksum_wh_tables().await;
     let lines = export(&db);
@@ -114,7 +114,7 @@ async fn what_was_exported_comes_back_to_the_letter(db: TestDatabase) {
     assert_eq!(export(&db), lines);
 }
 
-async fn what_is_not_settled_comes_in_held(db: TestDatabase) {
+async fn unsettled_dead_letters_are_imported_as_held(db: TestDatabase) {
     let ids = insert_some(&db).await;
     for table in WorkTable::ALL {
         db.insert(table.row()).await;
@@ -180,7 +180,7 @@ async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
-async fn a_line_that_is_no_dead_letter_stops_all_before_anything_is_changed(db: TestDatabase) {
+async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
     clear(&db).await;
@@ -208,7 +208,7 @@ async fn a_line_that_is_no_dead_letter_stops_all_before_anything_is_changed(db: 
         .expect_status(2);
 }
 
-async fn what_the_table_cannot_hold_fails_alone(db: TestDatabase) {
+async fn a_row_that_does_not_fit_the_table_fails_alone(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
     clear(&db).await;
@@ -302,7 +302,7 @@ async fn what_the_service_added_since_the_export_stays_empty(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>(empty).await, 1);
 }
 
-/// The table again, as `write` has the crate csv write it, with `more` empty columns.
+/// Rewrites the CSV with `write`, adding `more` empty columns.
 fn again(csv: &str, write: &mut csv::WriterBuilder, more: usize) -> String {
     let mut writer = write.from_writer(Vec::new());
     let mut reader = csv::ReaderBuilder::new().has_headers(false).from_reader(csv.as_bytes());
@@ -351,7 +351,7 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
 }
 
 #[tokio::test]
-async fn what_has_two_readings_or_none_is_refused_with_its_place() {
+async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);

@@ -13,11 +13,11 @@ use crate::{on_eras, on_every_era};
 
 on_every_era!(
     dead_letters_are_newest_first_and_unfiltered,
-    the_first_page_says_the_same_when_more_is_asked,
+    both_first_page_statements_agree,
     every_filter_narrows_the_list,
     a_page_ends_with_a_cursor_that_leads_to_the_next,
-    oldest_first_is_the_list_turned_round,
-    ages_go_by_the_clock_of_the_server,
+    oldest_first_reverses_the_list,
+    ages_use_the_server_clock,
     next_says_what_happens_to_each_dead_letter,
     a_row_that_cannot_be_read_is_a_placeholder,
     a_table_shows_the_first_line_of_an_error_escaped,
@@ -43,8 +43,8 @@ async fn dead_letters_are_newest_first_and_unfiltered(db: TestDatabase) {
     assert_eq!(ids(&db, &[]), [new, middle, old]);
 }
 
-/// Where nothing is asked, another statement answers.
-async fn the_first_page_says_the_same_when_more_is_asked(db: TestDatabase) {
+/// The plain first page uses a different statement.
+async fn both_first_page_statements_agree(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("boom\n   at Shop.Pay()").status(2)).await;
     db.insert(DeadLetter::perspective().stream(Uuid::now_v7()).generation("9.9.9+abc")).await;
     let data = |args: &[&str]| dlq_list(&db, &[&["-o", "json"], args].concat()).json()["data"].clone();
@@ -105,7 +105,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     ] {
         assert_eq!(ids(&db, filter), [other], "{filter:?}");
     }
-    // A local time says which moment it was taken for.
+    // The output says how a local time was interpreted.
     let local = Whizbang::new(&db)
         .env("TZ", "Asia/Kolkata")
         .args(["dlq", "list", "--since", "2026-01-01 22:00"])
@@ -115,7 +115,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     // A percent sign is one character, not any text; all conditions hold together.
     assert!(ids(&db, &["--error-contains", "100%pool"]).is_empty());
     assert!(ids(&db, &["--where", "tenant=acme", "--where", "customer.name=Bob"]).is_empty());
-    // A wrong beginning of a path looks like no such message, so that is said.
+    // A wrong path prefix looks like an empty result, so it gets a hint.
     assert!(ids(&db, &["--where", "body.tenant=acme"]).is_empty());
     let empty = dlq_list(&db, &["--where", "name=Ann"]).expect_status(0);
     assert!(empty.stderr.contains("the path of --where begins"), "{}", empty.stderr);
@@ -141,7 +141,7 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     dlq_list(&db, &["--after", "nonsense"]).expect_status(2);
 }
 
-async fn oldest_first_is_the_list_turned_round(db: TestDatabase) {
+async fn oldest_first_reverses_the_list(db: TestDatabase) {
     add_billing_service(&db).await;
     let mut all = Vec::new();
     for _ in 0..4 {
@@ -177,7 +177,7 @@ async fn oldest_first_is_the_list_turned_round(db: TestDatabase) {
     assert!(unknown.stderr.contains("newest, oldest"), "{}", unknown.stderr);
 }
 
-async fn ages_go_by_the_clock_of_the_server(db: TestDatabase) {
+async fn ages_use_the_server_clock(db: TestDatabase) {
     let old = db.insert(DeadLetter::outbox().at("-3h")).await.to_string();
     let new = db.insert(DeadLetter::outbox().at("-10m")).await.to_string();
     for (flag, wanted) in [("--older-than", &old), ("--newer-than", &new)] {
@@ -331,7 +331,7 @@ async fn a_table_shows_the_first_line_of_an_error_escaped(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn no_format_lets_an_error_steer_the_terminal() {
+async fn no_format_lets_an_error_control_the_terminal() {
     let db = TestDatabase::new(Era::C).await;
     db.insert(DeadLetter::outbox().error("boom \u{9b}2J\u{1b}[31m\u{202e}\r!")).await;
     for format in ["table", "json", "ndjson", "csv"] {

@@ -14,7 +14,7 @@ use crate::support::services::{BILLING, add_billing_service};
 on_every_era!(
     show_gives_all_incarnations_of_a_message_newest_first,
     show_names_what_the_recovery_policy_will_do,
-    bodies_are_shown_redacted_or_to_the_letter_on_request_only,
+    bodies_are_shown_redacted_or_verbatim_on_request_only,
     show_says_which_ids_are_unknown_and_does_the_rest,
     copies_in_other_schemas_are_named,
     due_lists_what_the_service_recovers_by_itself,
@@ -22,9 +22,9 @@ on_every_era!(
     due_at_once_comes_before_due_never,
     due_takes_the_filters_of_the_list,
     due_does_not_promise_to_recover_into_an_unknown_table,
-    due_goes_on_after_a_row_that_cannot_be_read,
+    due_continues_after_a_row_that_cannot_be_read,
     histograms_count_what_the_list_shows,
-    where_that_finds_nothing_is_told_alike_by_lists_and_histograms,
+    lists_and_histograms_report_an_unmatched_where_alike,
     a_histogram_by_signature_brings_like_errors_together,
 );
 
@@ -103,7 +103,7 @@ async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
     }
 }
 
-async fn bodies_are_shown_redacted_or_to_the_letter_on_request_only(db: TestDatabase) {
+async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase) {
     let body = json!({"customerEmail": "ann@example.com", "iban": "DE1", "total": 5});
     let id = db.insert(DeadLetter::broker().column("source_table", "wh_inbox").body(body)).await.to_string();
     db.execute(
@@ -241,7 +241,7 @@ async fn due_at_once_comes_before_due_never(db: TestDatabase) {
     let at_once = db.insert(DeadLetter::inbox().column("dead_lettered_at", "infinity")).await;
     let listed = run(&db, &["dlq", "due", "-o", "ids"]).expect_status(0).stdout;
     assert_eq!(listed, format!("{at_once}\n{never}\n"));
-    // What is to come never comes; what happened at no time is not told in other words.
+    // An infinite due time means never. An infinite time of a past event is not reworded.
     let columns = ["--columns", "due_at,dead_lettered_at"];
     let table = run(&db, &[&["dlq", "due"], &columns[..]].concat()).expect_status(0).stdout;
     let cells: Vec<Vec<&str>> = table.lines().map(|line| line.split_whitespace().collect()).collect();
@@ -292,7 +292,7 @@ async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase)
     assert_eq!((recovered, status), (false, i32::from(db.era() < Era::E)));
 }
 
-async fn due_goes_on_after_a_row_that_cannot_be_read(db: TestDatabase) {
+async fn due_continues_after_a_row_that_cannot_be_read(db: TestDatabase) {
     let mut due = Vec::new();
     for minutes in [1, 2, 3] {
         let row = DeadLetter::inbox().column("next_recovery_at", time(&format!("{minutes}m")));
@@ -355,7 +355,7 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
     assert_eq!(all.json()["summary"]["total"], 4);
 }
 
-async fn where_that_finds_nothing_is_told_alike_by_lists_and_histograms(db: TestDatabase) {
+async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) {
     for words in
         [["dlq", "list"], ["dlq", "due"], ["dlq", "histogram"], ["poison", "list"], ["poison", "histogram"]]
     {

@@ -104,7 +104,7 @@ async fn a_service_without_a_live_instance_is_warned_of(db: TestDatabase) {
 
 async fn a_missing_privilege_stops_neither_the_other_checks_nor_the_list_of_verbs(db: TestDatabase) {
     let (role, url) = db.create_role().await;
-    // Nothing at all: the server is checked, the service is not, and it says why.
+    // With no privileges, the server is checked and the service is skipped with a reason.
     let findings = doctor(&db, &url);
     assert_eq!(status(&findings, "server"), "ok");
     assert_eq!(status(&findings, "operator-schema"), "problem");

@@ -13,17 +13,17 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 on_every_era!(
-    an_edited_message_is_as_a_replayed_one_but_for_its_id_and_body,
+    an_edit_equals_a_replay_except_for_id_and_body,
     the_old_dead_letter_is_given_up_and_names_the_new_message,
     numbers_keep_every_digit,
     an_unchanged_body_changes_nothing,
-    what_is_no_body_is_refused,
-    what_a_replay_refuses_an_edit_refuses,
+    an_invalid_body_is_refused,
+    edit_refuses_whatever_replay_refuses,
     a_body_that_changed_meanwhile_is_left_alone,
     a_dry_run_sends_nothing,
     the_editor_shows_the_body_and_asks,
-    a_body_that_is_no_json_can_be_edited_again,
-    sensitive_values_are_not_told,
+    a_body_that_is_not_json_can_be_edited_again,
+    sensitive_values_are_not_printed,
 );
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
@@ -67,14 +67,14 @@ fn differing(one: &Value, other: &Value) -> Vec<String> {
     names
 }
 
-async fn an_edited_message_is_as_a_replayed_one_but_for_its_id_and_body(db: TestDatabase) {
+async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
     let other = TestDatabase::new(db.era()).await;
     for (table, time) in [(WorkTable::Outbox, "created_at"), (WorkTable::Inbox, "received_at")] {
         if db.era() >= Era::E && table == WorkTable::Inbox {
             continue; // The service alone puts it back.
         }
-        // Promoted by the program itself, so that all columns come back, and as its dead letter alone says; one with its
-        // event in the event store.
+        // Three cases: promoted by us (all columns come back), known only from its dead letter, and with a stored
+        // event.
         for (promoted, stored) in [(true, false), (false, false), (false, true)] {
             let (stream, message) = (Uuid::now_v7(), Uuid::now_v7());
             let mut letters = Vec::new();
@@ -192,7 +192,7 @@ async fn an_unchanged_body_changes_nothing(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
 }
 
-async fn what_is_no_body_is_refused(db: TestDatabase) {
+async fn an_invalid_body_is_refused(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     for body in ["", "{\"sku\": }", "{} {}", r#"{"sku": "\u0000"}"#] {
         let output = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(2);
@@ -204,14 +204,14 @@ async fn what_is_no_body_is_refused(db: TestDatabase) {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
     let output = send(&db, id, r#"{"p": {"sku": "B-2"}}"#, &[OUT_OF_ORDER]).expect_status(2);
     assert!(output.stderr.contains("the new body has no `id`"), "{}", output.stderr);
-    // Any JSON is a payload, or a body where the old one is no envelope.
+    // Any JSON is accepted: as the payload, or as the whole body if the old one is not an envelope.
     let null = send(&db, id, "null", &[OUT_OF_ORDER]).expect_status(0);
     let body = row(&db, "wh_outbox", new_message(&null)).await["event_data"].clone();
     assert!(body["p"].is_null() && !body["h"].is_null(), "{body}");
     let bare = db.insert(DeadLetter::outbox().body(json!({"sku": "A-1"}))).await;
     let null = send(&db, bare, "null", &[OUT_OF_ORDER, "--allow-lossy"]);
     if db.era() >= Era::E {
-        // The service's own function takes a body that is JSON null for none.
+        // The service's function treats a JSON null body as missing.
         assert_eq!(null.expect_status(6).json()["data"][0]["code"], "server-refused");
         return;
     }
@@ -220,7 +220,7 @@ async fn what_is_no_body_is_refused(db: TestDatabase) {
     assert!(body.is_null());
 }
 
-async fn what_a_replay_refuses_an_edit_refuses(db: TestDatabase) {
+async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
     let event = Uuid::now_v7();
     let stream = Uuid::now_v7();
     db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -327,7 +327,7 @@ async fn the_editor_shows_the_body_and_asks(db: TestDatabase) {
     }
 }
 
-async fn a_body_that_is_no_json_can_be_edited_again(db: TestDatabase) {
+async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let script = r#"if grep -q oops "$1"; then echo '{"sku": "B-2"}' > "$1"; else echo '{oops' > "$1"; fi"#;
     for (again, status) in [(false, 5), (true, 0)] {
@@ -349,7 +349,7 @@ async fn a_body_that_is_no_json_can_be_edited_again(db: TestDatabase) {
     assert_eq!(output.status, 5, "{}", output.stdout);
 }
 
-async fn sensitive_values_are_not_told(db: TestDatabase) {
+async fn sensitive_values_are_not_printed(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let body = r#"{"card": {"number": "4111"}, "note": {"password": "hunter2", "x": 1}}"#;
     let told = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(0).stderr;

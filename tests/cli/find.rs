@@ -11,9 +11,9 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 on_every_era!(
-    a_text_is_found_first_where_trouble_is,
+    matches_in_troubled_rows_come_first,
     an_id_is_found_whatever_it_names,
-    what_is_printed_next_is_not_refused,
+    the_suggested_command_is_accepted,
     the_first_command_frees_an_order_that_is_stuck,
     a_dead_letter_is_found_by_its_tenant
 );
@@ -47,7 +47,7 @@ fn order(number: &str) -> Value {
     json!({"p": {"orderNumber": number}, "h": []})
 }
 
-async fn a_text_is_found_first_where_trouble_is(db: TestDatabase) {
+async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().body(order("SO-77"))).await;
     db.insert(Row::outbox().body(order("SO-770"))).await;
@@ -104,7 +104,7 @@ async fn an_id_is_found_whatever_it_names(db: TestDatabase) {
     }
 }
 
-async fn what_is_printed_next_is_not_refused(db: TestDatabase) {
+async fn the_suggested_command_is_accepted(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let envelope = |number: &str| json!({"event_data": order(number), "metadata": {}});
     db.insert(DeadLetter::alone().column("envelope", envelope("A 1"))).await;
@@ -152,7 +152,7 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
     }
 }
 
-/// The words of a line, as a shell parts them where only single quotes are used.
+/// Splits a line as a shell would. Supports single quotes only.
 fn shell(line: &str) -> Vec<String> {
     let (mut words, mut quoted, mut literal) = (vec![String::new()], false, false);
     for c in line.chars() {

@@ -130,7 +130,7 @@ async fn a_query_that_did_not_run_to_its_end_closes_nothing() {
         .await;
     check(&db).expect_status(3);
     assert_eq!(states(&db), ["s-1 open 1 0"]);
-    // More than are read: what was not read is not known to be gone.
+    // More violations than the read limit: the unread ones must not count as gone.
     db.execute(&format!(
         "DROP VIEW {SCHEMA}.captures;
          CREATE VIEW {SCHEMA}.captures AS
@@ -159,7 +159,7 @@ async fn a_check_of_an_older_snapshot_changes_nothing() {
 }
 
 #[tokio::test]
-async fn what_a_person_settled_stays_settled_until_it_says_something_else() {
+async fn a_settled_finding_stays_settled_until_its_details_change() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
@@ -195,7 +195,7 @@ async fn what_a_person_settled_stays_settled_until_it_says_something_else() {
 }
 
 #[tokio::test]
-async fn what_was_settled_and_went_away_is_open_when_it_comes_again() {
+async fn a_settled_finding_reopens_when_it_goes_away_and_returns() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
@@ -214,7 +214,7 @@ async fn what_was_settled_and_went_away_is_open_when_it_comes_again() {
     whizbang(&db, &resolve.map(|word| if word == "s-1" { id.as_str() } else { word })).run().expect_status(0);
     capture(&db, "s-1", 1).await;
     assert_eq!(check(&db).expect_status(0).json()["data"][0]["closed"], 1);
-    // It says what it said then, and is another capture all the same.
+    // A new capture, although its details match the earlier one.
     capture(&db, "s-1", 2).await;
     assert_eq!(check(&db).expect_status(1).json()["data"][0]["reopened"], 1);
     assert_eq!(states(&db), ["s-1 open 2 1"]);
@@ -239,7 +239,7 @@ async fn a_finding_that_is_closed_or_unknown_is_not_settled() {
 }
 
 #[tokio::test]
-async fn findings_are_listed_by_what_they_are_page_by_page() {
+async fn findings_are_filtered_and_paged() {
     let db = captures().await;
     for saga in ["s-1", "s-2", "s-3"] {
         capture(&db, saga, 2).await;
@@ -267,7 +267,7 @@ async fn findings_are_listed_by_what_they_are_page_by_page() {
 }
 
 #[tokio::test]
-async fn nothing_is_kept_where_that_is_not_wanted_or_not_allowed() {
+async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     let args = ["invariant", "check", "double-capture", "-o", "json"];
@@ -306,7 +306,7 @@ async fn without_its_migration_a_check_names_it() {
     whizbang(&db, &["invariant", "list"]).run().expect_status(0);
 }
 
-/// Starts a check that goes on, and waits until it holds its lock.
+/// Starts a repeating check and waits until it holds its lock.
 async fn going_on(db: &TestDatabase, program: &Whizbang) -> crate::support::command::Running {
     let running = program.spawn();
     for _ in 0..600 {
@@ -327,14 +327,14 @@ async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
     let every = ["invariant", "check", "double-capture", "--every", "100ms"];
     let first = at(&every);
     let running = going_on(db, &first).await;
-    // Any number of transactions later it holds.
+    // The lock is still held several transactions later.
     while db.scalar::<i64>("SELECT coalesce(max(occurrences), 0) FROM whizbang_operator.findings").await < 5 {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     let second = at(&every).run().expect_status(6);
     assert!(second.stderr.contains("another run goes on"), "{}", second.stderr);
     at(&[&every[..], &["--skip-if-running"]].concat()).run().expect_status(0);
-    // Another invariant is another matter, and so is looking once.
+    // The lock blocks neither another invariant nor a one-off check.
     at(&["invariant", "check", "past-cap-without-error", "--every", "100ms", "--timeout", "1s"])
         .run()
         .expect_status(10);

@@ -39,9 +39,9 @@ fn generated_files_are_fresh() {
     assert!(stale.is_empty(), "stale: {stale:?}; run `WHIZBANG_BLESS=1 cargo test --test cli generated`");
 }
 
-/// A heading goes on behind the flags that it was meant for, if nothing ends it.
+/// A help heading also captures later flags unless something resets it.
 #[test]
-fn under_many_items_stands_only_what_every_change_of_many_takes() {
+fn the_many_items_heading_has_only_the_shared_bulk_flags() {
     fn flags(command: &clap::Command, path: &str, found: &mut BTreeMap<String, Vec<String>>) {
         for inner in command.get_subcommands() {
             flags(inner, &format!("{path} {}", inner.get_name()), found);
@@ -143,7 +143,7 @@ fn every_flag_and_argument_says_what_it_is_for() {
     let root = Cli::whole();
     let mut commands = vec![&root];
     while let Some(command) = commands.pop() {
-        // A doc comment on a struct of flags takes the place of what its command says of itself.
+        // A doc comment on a flags struct would replace the command's description.
         let about = command.get_about().map(ToString::to_string).unwrap_or_default();
         let first = about.split(' ').next().unwrap_or_default();
         let does = first.starts_with(char::is_uppercase)

@@ -51,15 +51,15 @@ const READS: &[&[&str]] = &[
     &["stream", "show", "--where", "t=acme"],
 ];
 
-/// A database in which nobody may call a function without being told so, and a role with the printed grants: its
-/// name, and a URL to log in as it.
+/// Creates a role with only the printed grants, in a database where every function needs a grant. Returns its name and
+/// login URL.
 async fn granted(db: &TestDatabase, more: &[&str]) -> (String, String) {
     let (role, url) = told(db).await;
     grant(db, &role, more);
     (role, url)
 }
 
-/// A role that has no rights yet, where nobody has any without being told so.
+/// Creates a role without privileges, in a database that grants none by default.
 async fn told(db: &TestDatabase) -> (String, String) {
     db.execute(&format!(
         "REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} FROM PUBLIC;
@@ -201,14 +201,14 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let missing = format!("GRANT USAGE ON SEQUENCE {SCHEMA}.");
     assert!(refused.stderr.contains(&missing), "{}", refused.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
-    // What it is told is enough.
+    // The suggested grants are enough.
     let told = refused.stderr.split('`').filter(|word| word.starts_with("GRANT "));
     psql(&db, &told.collect::<Vec<_>>().join("\n")).expect_status(0);
     act(&db, &url, &words).expect_status(0);
     assert!(refused.stderr.contains(&role));
 }
 
-/// Does with work rows whatever there is to do with them.
+/// Runs every verb on work rows.
 async fn act_on_work_rows(db: &TestDatabase, url: &str) {
     let replay: &[&str] = &[
         "replay",

@@ -8,7 +8,7 @@ use whizbang::testing::{examples, with_pages};
 
 use crate::support::command::Whizbang;
 
-/// A terminal that nobody made larger, and then some for the longest commands.
+/// A default terminal's height, plus slack for the longest commands.
 const LINES: usize = 40;
 
 fn run(args: &[&str], status: i32) -> String {
@@ -16,7 +16,7 @@ fn run(args: &[&str], status: i32) -> String {
     if status == 0 { output.stdout } else { output.stderr }
 }
 
-/// A line as a shell takes it apart, ID being one.
+/// Splits a line as a shell would, replacing ID with an id.
 fn words(line: &str) -> Vec<String> {
     let mut words = vec![String::new()];
     for (part, text) in line.split('\'').enumerate() {
@@ -43,7 +43,7 @@ fn every_command() -> Vec<(String, bool)> {
 }
 
 #[test]
-fn every_example_works_as_it_is_pasted() {
+fn every_example_works_when_pasted() {
     for example in examples() {
         assert!(example.line.starts_with(&format!("whizbang {}", example.command)), "{example:?}");
         if let Err(error) = Cli::command().try_get_matches_from(words(example.line)) {
@@ -71,7 +71,7 @@ fn a_short_page_fits_a_screen_and_a_long_one_has_every_flag() {
     let mut program = with_pages(Cli::whole(), |_| true);
     for (path, _) in every_command() {
         let words: Vec<&str> = path.split(' ').collect();
-        // In this process, for there are many of them.
+        // Render in-process, because there are many pages.
         let mut page = |flag: &str| {
             let line = ["whizbang"].iter().chain(&words).chain([&flag]);
             program.try_get_matches_from_mut(line).unwrap_err().to_string()

@@ -1,5 +1,5 @@
-//! Schemas between two eras, as a rolling upgrade or an older library leaves them: each column and each table that
-//! some schemas lack is taken away, or added, alone, and every command that looks answers.
+//! Schemas between two eras, as left by a rolling upgrade or an older library. Each optional column and table is added
+//! or removed in turn, and every read command must still work.
 
 use clap::Command;
 use serde_json::{Value, json};
@@ -12,8 +12,8 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-// It asks every command after every change: long enough for two.
-on_eras!([era_c C, era_e_plus EPlus] every_command_that_looks_answers_between_two_eras);
+// Slow, because it runs every command after every change: two eras are enough.
+on_eras!([era_c C, era_e_plus EPlus] every_read_command_works_between_two_eras);
 
 /// Columns that some schemas lack, with their types.
 const COLUMNS: [(&str, &str, &str); 11] = [
@@ -30,7 +30,7 @@ const COLUMNS: [(&str, &str, &str); 11] = [
     ("wh_schema_versions", "application_version", "text"),
 ];
 
-/// Tables that some schemas lack, with what they are when they are added.
+/// Tables that some schemas lack, with their definitions.
 const TABLES: [(&str, &str); 12] = [
     (
         "wh_dlq_probe_campaigns",
@@ -52,7 +52,7 @@ const TABLES: [(&str, &str); 12] = [
     ("wh_stack_links", "stack_id bigint, position integer, frame_id bigint"),
 ];
 
-/// Commands that change something, that need no database, or that look at our own schema alone; all others look.
+/// Commands to skip: they change something, need no database, or read only our own schema.
 const NO_LOOK: &[&str] = &[
     "runbook",
     "undo",
@@ -91,7 +91,7 @@ const NO_LOOK: &[&str] = &[
     "saga",
 ];
 
-/// All commands that look, without their ids.
+/// All read commands, without their ids.
 fn looks() -> Vec<String> {
     fn leaves(command: &Command, path: &str, found: &mut Vec<String>) {
         for sub in command.get_subcommands() {
@@ -111,7 +111,6 @@ fn looks() -> Vec<String> {
     found
 }
 
-/// The ids that a command is asked about.
 struct Ids {
     stream: Uuid,
     work: Vec<Uuid>,
@@ -152,7 +151,7 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             _ => ("json", true),
         };
         let output = Whizbang::new(db).args(words).args(asked).args(["-o", format]).run();
-        // How it stands is the exit code of a check; what it cannot know would be 3.
+        // The exit code of `check` is its state; 3 would mean unknown.
         let answered = match look.as_str() {
             "check" => output.status < 3,
             "invariant check" => output.status < 2,
@@ -176,7 +175,7 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
     }
 }
 
-async fn every_command_that_looks_answers_between_two_eras(db: TestDatabase) {
+async fn every_read_command_works_between_two_eras(db: TestDatabase) {
     let ids = fill(&db).await;
     let looks = looks();
     assert!(looks.len() > 15, "{looks:?}");

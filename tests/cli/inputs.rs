@@ -9,7 +9,7 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 #[tokio::test]
-async fn a_list_of_ids_is_read_from_standard_input_and_files_and_a_line_without_one_is_told() {
+async fn ids_are_read_from_stdin_and_files_and_bad_lines_are_reported() {
     let db = TestDatabase::new(Era::EPlus).await;
     let ids =
         [db.insert(Row::outbox()).await, db.insert(Row::outbox()).await, db.insert(Row::outbox()).await];

@@ -42,7 +42,7 @@ fn line(report: &Value, name: &str) -> Value {
     lines.iter().find(|line| line["invariant"] == name).unwrap_or_else(|| panic!("{name}: {report}")).clone()
 }
 
-/// The keys that violate a built-in invariant. It says 1 where there are any, and 0 else.
+/// The keys that violate a built-in invariant. The exit code must be 1 if there are any, otherwise 0.
 fn keys(db: &TestDatabase, name: &str) -> Vec<String> {
     let output = check(db, &[name]);
     let line = line(&output.json(), name);
@@ -127,13 +127,13 @@ async fn a_bad_query_breaks_only_itself(db: TestDatabase) {
     let list = whizbang(&db, &config).args(["invariant", "list", "-o", "json"]).run().expect_status(0).json();
     assert_eq!(line(&list, "sleeps")["verdict"], "unknown");
     assert_eq!(line(&list, "shipped-without-paid")["verdict"], "holds");
-    // What violates says more than what is unknown.
+    // A violation outranks an unknown result.
     db.execute(&format!("UPDATE {SCHEMA}.checkout SET captured_at = NULL")).await;
     whizbang(&db, &config).args(args).run().expect_status(1);
 }
 
 #[tokio::test]
-async fn what_a_query_says_at_length_is_cut() {
+async fn long_query_output_is_truncated() {
     let db = TestDatabase::new(Era::C).await;
     let long = "[[invariant]]\nname = 'long'\nquery = \"SELECT 1 AS key, repeat('x', 1000000) AS x\"\n";
     let output = whizbang(&db, long).args(["invariant", "check", "long"]).run().expect_status(1);
@@ -160,7 +160,7 @@ async fn a_healthy_service_violates_nothing(db: TestDatabase) {
         db.insert(table.dead_letter()).await;
         db.insert(table.dead_letter().status(4)).await;
     }
-    // The service takes over what ran out a moment ago.
+    // The service takes over a recently expired lease by itself.
     db.insert(Row::outbox().leased_by(Uuid::now_v7(), "-1m")).await;
     let output = check(&db, &[]);
     assert_eq!(output.status, 0, "{output:#?}");
@@ -182,7 +182,7 @@ async fn a_recovered_projection_that_left_no_trace_is_found(db: TestDatabase) {
     };
     let message = Uuid::now_v7();
     db.insert(recovered(second, "-1h").source(message)).await;
-    // Just now, it may be on its way.
+    // Recovered just now, so it may still be in flight.
     db.insert(recovered(second, "-1m")).await;
     let name = "recovered-but-nowhere";
     assert_eq!(keys(&db, name), [message.to_string()], "there is no cursor");
@@ -395,9 +395,9 @@ async fn a_stream_that_an_at_most_once_row_blocks_for_ever_is_found(db: TestData
 }
 
 #[tokio::test]
-async fn what_was_not_read_is_not_known_to_be_gone() {
+async fn unread_violations_do_not_count_as_gone() {
     let db = TestDatabase::new(Era::C).await;
-    // Rows of a schedule that may run again, as many as are read at most: whether there are others nobody looked.
+    // Fill the read limit with rows of a repeatable schedule, so that any other rows go unread.
     db.execute(
         "INSERT INTO wh_outbox (message_id, stream_id, message_type, event_data, metadata, scheduled_for)
          SELECT gen_random_uuid(), gen_random_uuid(), 'x', '{}', '{\"scheduleId\": 1, \"deliveryGuarantee\": 0}', 'infinity'
@@ -463,7 +463,7 @@ async fn an_era_without_dead_letters_is_checked_for_the_rest() {
 }
 
 #[tokio::test]
-async fn a_name_that_is_none_is_told_with_those_that_are() {
+async fn an_unknown_name_lists_the_valid_ones() {
     let db = TestDatabase::new(Era::C).await;
     let output =
         whizbang(&db, SHIPPED_WITHOUT_PAID).args(["invariant", "check", "shiped"]).run().expect_status(2);
@@ -498,7 +498,7 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
 }
 
 #[tokio::test]
-async fn what_a_broken_configuration_asks_for_is_not_passed_over() {
+async fn invariants_in_a_broken_configuration_are_not_silently_skipped() {
     let db = TestDatabase::new(Era::C).await;
     let output =
         whizbang(&db, "[[invariant]]\nname = 'x'").args(["invariant", "check"]).run().expect_status(78);

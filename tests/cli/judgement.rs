@@ -29,7 +29,7 @@ fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).config(CONFIG).args(args.iter().copied()).run()
 }
 
-/// These columns of a list, a line a row, in the order of the text.
+/// The given columns of a list, one line per row, sorted.
 fn lines(db: &TestDatabase, args: &[&str], columns: &[&str]) -> Vec<String> {
     let report = run(db, &[args, &["-o", "json"]].concat()).expect_status(0).json();
     let line = |row: &Value| {
@@ -114,7 +114,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
                 often.push(id);
             }
         }
-        // It says nothing, and so nothing is the same.
+        // A row without an error text matches no other.
         db.insert(table.row().attempts(20).failures(20)).await;
     }
     often.sort();
@@ -122,7 +122,7 @@ async fn errors_that_repeat_are_found_by_type(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn what_few_pass_is_found_among_many_in_a_few_looks() {
+async fn rare_matches_are_found_in_few_queries() {
     let db = TestDatabase::new(Era::C).await;
     let rare = db.insert(Row::outbox().attempts(1).failed(&status(422)).scheduled_in("1h")).await.to_string();
     db.execute(

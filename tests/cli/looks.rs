@@ -1,4 +1,4 @@
-//! Who saw what messages say: recorded in production, whichever command shows it, and never in the way of who looks.
+//! Viewing a message body in production is recorded by every command, and recording never blocks the viewer.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -11,7 +11,7 @@ use crate::support::era::Era;
 
 on_every_era!(whatever_shows_a_body_in_production_leaves_a_record);
 
-/// As the profile of an environment has it.
+/// The program with a profile for `environment`.
 fn at(environment: &str, url: &str, db: &TestDatabase, args: &[&str]) -> Whizbang {
     let profile =
         format!("[profile.p]\nurl = '{url}'\nschema = 'orders_svc'\nenvironment = '{environment}'\n");
@@ -70,7 +70,7 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     assert_eq!(kept, 0, "what was seen is no part of the record");
     production(&db, &["audit", "verify"]).run().expect_status(0);
 
-    // It is no change: neither of the message nor to be taken back.
+    // A look is not a change: it is not on the message's timeline and cannot be undone.
     let timeline = production(&db, &["message", "show", &message, "-o", "json"]).run().json();
     assert!(!timeline["data"][0]["timeline"].to_string().contains("look"), "{timeline}");
     let undone = production(&db, &["undo", "--reason", "r", "--yes"]).run().expect_status(0);
@@ -121,7 +121,7 @@ async fn the_policy_says_where_looks_are_recorded() {
 }
 
 #[tokio::test]
-async fn a_look_goes_on_where_it_cannot_be_recorded_and_says_so() {
+async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
     let db = TestDatabase::new(Era::C).await;
     let (message, _) = dead_letter(&db).await;
     let look = |environment: &str, url: &str| -> Output {

@@ -23,12 +23,10 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
 }
 
-/// Whether the examples and the picture are to be written anew.
 fn blesses() -> bool {
     std::env::var_os("WHIZBANG_BLESS").is_some()
 }
 
-/// The pages, with their texts.
 fn pages() -> Vec<(PathBuf, String)> {
     let docs = std::fs::read_dir(root().join("docs")).unwrap().map(|entry| entry.unwrap().path());
     let pages = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
@@ -36,7 +34,7 @@ fn pages() -> Vec<(PathBuf, String)> {
     all.map(|path| (path.clone(), std::fs::read_to_string(path).unwrap())).collect()
 }
 
-/// What a heading is called in a link.
+/// The link anchor of a heading.
 fn anchor(heading: &str) -> String {
     let kept = |letter: &char| letter.is_alphanumeric() || [' ', '-', '_'].contains(letter);
     heading
@@ -97,11 +95,11 @@ fn every_exit_code_is_in_the_manual() {
     }
 }
 
-/// The ids of a page, each with that of the same thing in this demo.
+/// Maps the ids on a page to their counterparts in this demo.
 struct Ids {
-    /// What belongs to the incident is known by its end, for only the beginning of an id is its time.
+    /// Incident ids, matched by suffix because only the prefix depends on the time.
     of_the_incident: HashMap<String, String>,
-    /// What commands made, in the order in which they printed it.
+    /// Ids created by commands, matched in the order printed.
     made: HashMap<String, String>,
 }
 
@@ -188,7 +186,7 @@ async fn printed(demo: &Demo, command: &str) -> String {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     }
-    // How far a command is says it only where it takes long, and wipes that away.
+    // Progress appears only on slow runs, and is then erased.
     let lines = output.await.unwrap().stdout;
     lines.split_inclusive('\n').filter_map(|line| line.rsplit("\u{1b}[2K").next()).collect()
 }
@@ -236,7 +234,7 @@ fn lasting(text: &str) -> String {
 }
 
 #[test]
-fn what_lasts_of_a_text_is_all_but_ids_and_times() {
+fn normalizing_removes_only_ids_and_times() {
     assert_eq!(
         lasting("30 rows,  the oldest for 1h 58m; 'x'=71s;5"),
         "30 rows, the oldest for [span]; 'x'=[span];5"
@@ -310,7 +308,7 @@ fn every_page_with_examples_is_tested() {
     }
 }
 
-/// The words of a picture, of which some have a colour of their own. The bars stand for hours, and where one begins goes by the clock.
+/// The words in the picture, some of them coloured. The hourly bars depend on the clock.
 fn text_of(svg: &str) -> String {
     let parts = svg.split('<').skip(1).filter(|part| part.starts_with("tspan") || part.starts_with("/tspan"));
     let words: Vec<&str> = parts.filter_map(|part| part.split_once('>')).map(|(_, text)| text).collect();

@@ -21,13 +21,13 @@ on_every_era!(
     an_attempt_that_failed_as_a_whole_is_in_the_timeline,
     a_projection_shows_its_event_and_cursor,
     an_event_shows_the_projections_that_wait_or_died,
-    a_missing_event_body_is_told_from_a_reaped_one,
+    a_missing_event_body_is_distinguished_from_a_reaped_one,
     an_at_most_once_occurrence_shows_its_schedule,
     an_inbox_row_without_state_can_never_be_claimed,
     a_body_is_fetched_only_on_request,
-    a_body_keeps_its_letters_and_loses_its_secrets,
+    a_body_is_shown_verbatim_except_for_secrets,
     what_is_not_known_is_said_and_the_rest_is_shown,
-    a_large_table_without_index_is_not_searched_and_that_is_said,
+    a_large_table_without_index_is_not_searched_and_that_is_reported,
     a_message_is_found_in_the_service_that_has_it,
     odd_work_rows_are_shown,
     a_lease_without_an_end_is_said_to_end_never,
@@ -193,7 +193,7 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
     for id in [letter, source] {
         assert_eq!(attempts(id).len(), 2, "{:?}", attempts(id));
     }
-    // That a stream was named by mistake makes no message of it; of a row that is gone it is all that is known.
+    // A stream id once passed by mistake does not become a message. For a deleted row, the record is all we have.
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).parked()).await;
     for named in [stream, row] {
@@ -243,7 +243,7 @@ async fn an_event_shows_the_projections_that_wait_or_died(db: TestDatabase) {
     );
 }
 
-async fn a_missing_event_body_is_told_from_a_reaped_one(db: TestDatabase) {
+async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
     let stream = Uuid::now_v7();
     if db.era() == Era::B {
         // The column is not null there: an event always has its body.
@@ -302,7 +302,7 @@ async fn a_body_is_fetched_only_on_request(db: TestDatabase) {
     assert!(show(&db, id, &["--raw"]).expect_status(0).stdout.len() > 20_000_000);
 }
 
-async fn a_body_keeps_its_letters_and_loses_its_secrets(db: TestDatabase) {
+async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let forty = "1234567890123456789012345678901234567890";
     let work = db.insert(Row::inbox()).await;
@@ -347,7 +347,7 @@ async fn what_is_not_known_is_said_and_the_rest_is_shown(db: TestDatabase) {
     assert!(shown.stderr.contains("'nonsense' is not an id"), "{}", shown.stderr);
 }
 
-async fn a_large_table_without_index_is_not_searched_and_that_is_said(db: TestDatabase) {
+async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     let id = db.insert(Row::outbox().occurrence_of(schedule, 1)).await;
     db.insert(Row::schedule_run(schedule, id)).await;

@@ -179,7 +179,7 @@ async fn metrics_say_what_the_overview_says(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn only_so_many_types_have_a_label() {
+async fn the_number_of_type_labels_is_limited() {
     let db = TestDatabase::new(Era::C).await;
     for (name, count) in [("A", 3), ("B", 2), ("C", 1), ("D", 1)] {
         for _ in 0..count {
@@ -216,7 +216,7 @@ async fn several_services_stand_under_one_family() {
 }
 
 #[tokio::test]
-async fn a_textfile_is_whole_readable_and_stays_as_it_was_where_the_run_fails() {
+async fn a_textfile_is_complete_readable_and_untouched_by_a_failed_run() {
     let db = TestDatabase::new(Era::C).await;
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("whizbang.prom");
@@ -238,9 +238,9 @@ async fn a_textfile_is_whole_readable_and_stays_as_it_was_where_the_run_fails() 
     assert_eq!(format.stdout, "");
 }
 
-/// A name that is mistyped there is an alert that never comes.
+/// A mistyped metric name means an alert that never fires.
 #[test]
-fn rules_and_dashboard_name_only_metrics_that_there_are() {
+fn rules_and_dashboard_name_only_existing_metrics() {
     let known: BTreeSet<&str> = whizbang::testing::metrics::names().collect();
     let folder = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("monitoring");
     for file in ["prometheus-rules.yml", "prometheus-rules.test.yml", "grafana-dashboard.json"] {

@@ -16,14 +16,13 @@ use crate::support::row::Row;
 
 on_every_era!(run_keeps_its_bookkeeping_away_from_the_service,);
 
-/// How many migrations our own schema has.
 fn migrations() -> u64 {
     let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/migrations/operator");
     std::fs::read_dir(folder).unwrap().count() as u64
 }
 
 #[tokio::test]
-async fn what_prints_sql_takes_no_format() {
+async fn commands_that_print_sql_take_no_format() {
     let db = TestDatabase::new(Era::C).await;
     for command in [&["plan"][..], &["grants", "--role", "oncall"]] {
         for format in ["json", "ndjson", "csv", "ids"] {
@@ -143,7 +142,7 @@ async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
     assert!(up_to_date(&db));
     assert_eq!(run(&db, &[]).expect_status(0).json()["summary"]["matched"].as_u64(), Some(0));
     assert!(migrate(&db, &["plan"]).expect_status(0).stdout.contains("nothing to do"));
-    // What a plan made is what a run makes.
+    // Running the plan gives the same schema as `migrate run`.
     let id = db.insert(Row::outbox()).await;
     let words = ["park", "--yes", "--reason", "x"];
     Whizbang::new(&db).args(words).args([id.to_string()]).run().expect_status(0);
@@ -187,7 +186,7 @@ async fn a_stand_alone_run_is_refused_where_a_whizbang_table_exists() {
     migrate(&db, &["plan", "--stand-alone"]).expect_status(6);
 }
 
-/// Keeps the rows of the service's tables as they are, outside of its schema.
+/// Copies the service's rows to tables outside its schema.
 async fn keep_rows(db: &TestDatabase) -> Vec<String> {
     let tables: Vec<String> = db
         .scalar(
@@ -205,7 +204,7 @@ async fn keep_rows(db: &TestDatabase) -> Vec<String> {
     tables
 }
 
-/// The number of rows that were kept and are not in the table any more with all their values.
+/// Counts the copied rows that are now missing or changed.
 async fn lost(db: &TestDatabase, table: &str) -> i64 {
     let rows = match table {
         "wh_inbox" => {

@@ -7,7 +7,7 @@ use std::process::Command;
 fn printed(name: &str, line: &str) -> String {
     let mut program = Command::new(env!("CARGO_BIN_EXE_whizbang"));
     let output = program.arg0(name).args(line.split_whitespace()).env_clear().output().unwrap();
-    // Manual pages write each hyphen so.
+    // Manual pages escape hyphens.
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap().replace(r"\-", "-")
 }
 

@@ -1,4 +1,4 @@
-//! A schema that has what this version does not know: reads go on, and changes first try out what the service does.
+//! A schema newer than this version: reads keep working, and changes first test how the service behaves.
 
 use uuid::Uuid;
 
@@ -11,7 +11,7 @@ use crate::support::row::Row;
 on_eras!(
     [era_d D, era_e_plus EPlus]
     an_unknown_column_keeps_its_default,
-    what_the_trial_does_not_confirm_is_refused,
+    a_change_is_refused_if_its_trial_fails,
 );
 
 fn run(db: &TestDatabase, words: &[&str]) -> Output {
@@ -53,7 +53,7 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     assert_eq!(tier, 7);
 }
 
-async fn what_the_trial_does_not_confirm_is_refused(db: TestDatabase) {
+async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
     // A trigger that does what no known one does.
     db.execute(
         "CREATE FUNCTION give_up() RETURNS trigger LANGUAGE plpgsql AS

@@ -1,4 +1,4 @@
-//! An id that is none of what a command takes: it is told what it is, and which command takes it.
+//! Given the wrong kind of id, a command says what the id is and which command accepts it.
 
 use uuid::Uuid;
 
@@ -11,8 +11,8 @@ use crate::support::row::Row;
 on_every_era!(
     a_stream_is_not_called_unknown_where_a_message_is_asked_for,
     an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_asked_for,
-    every_command_says_what_an_id_is_that_it_does_not_take,
-    an_id_that_nothing_has_is_no_match,
+    every_command_explains_an_id_of_the_wrong_kind,
+    an_unknown_id_is_no_match,
     what_the_service_deleted_is_known_from_the_record,
     a_verb_names_the_row_that_a_projection_has_of_an_event,
     ids_of_a_change_are_those_that_were_changed,
@@ -23,7 +23,7 @@ fn run(db: &TestDatabase, words: &[&str]) -> Output {
     Whizbang::new(db).args(words.iter().copied()).run()
 }
 
-/// The command in back quotes that standard error names first, run as it stands.
+/// Runs the first backquoted command on standard error, as printed.
 #[track_caller]
 fn follow(db: &TestDatabase, output: &Output) -> Output {
     let command =
@@ -42,7 +42,7 @@ async fn a_stream_is_not_called_unknown_where_a_message_is_asked_for(db: TestDat
     assert!(refused.stdout.contains("is a stream"), "{}", refused.stdout);
 }
 
-async fn an_id_that_nothing_has_is_no_match(db: TestDatabase) {
+async fn an_unknown_id_is_no_match(db: TestDatabase) {
     let id = Uuid::now_v7().to_string();
     for verb in [&["replay"][..], &["park"], &["dlq", "hold"]] {
         let told = run(&db, &[verb, &[&id, "--reason", "r", "--yes"]].concat()).expect_status(6);
@@ -75,7 +75,7 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
     }
 }
 
-async fn every_command_says_what_an_id_is_that_it_does_not_take(db: TestDatabase) {
+async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let (stream, dead_stream) = (Uuid::now_v7(), Uuid::now_v7());
     let row = db.insert(Row::outbox().stream(stream).parked()).await;
     db.insert(DeadLetter::outbox().stream(dead_stream)).await;

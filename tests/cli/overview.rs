@@ -21,7 +21,7 @@ on_every_era!(
     the_five_streams_blocked_longest_are_shown,
     the_screen_begins_with_what_is_to_be_done,
     overview_watch_metrics_and_check_find_the_same,
-    what_the_service_puts_back_by_itself_waits_for_nobody,
+    automatic_recoveries_need_no_operator,
     what_cannot_be_read_is_named_and_leaves_the_rest,
     dead_letters_and_instances_are_counted,
     overview_and_check_take_six_round_trips_at_most,
@@ -264,7 +264,7 @@ async fn overview_watch_metrics_and_check_find_the_same(db: TestDatabase) {
     }
 }
 
-async fn what_the_service_puts_back_by_itself_waits_for_nobody(db: TestDatabase) {
+async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     // Throttled, which the service tries again.
     db.insert(DeadLetter::outbox().reason(8)).await;
@@ -373,7 +373,7 @@ async fn a_stream_that_is_stuck_in_several_tables_is_one_stream(db: TestDatabase
     let checked = Whizbang::new(&db).args(["check", "blocked-streams", "-o", "json"]).run().json();
     let measures = checked["data"][0]["measures"].as_array().unwrap().iter();
     assert_eq!(measures.map(|measure| &measure["value"]).collect::<Vec<_>>(), [1, 1]);
-    // A program is told of each of them.
+    // Machine-readable output counts each of them.
     assert_eq!(record(&db, "overview")["stalled_streams"], 3);
 }
 
@@ -443,7 +443,7 @@ async fn several_services_have_a_record_each() {
 }
 
 #[test]
-fn who_names_no_database_is_told_how_and_offered_the_demo() {
+fn without_a_database_it_explains_setup_and_offers_the_demo() {
     // A port at which nothing listens, whatever runs on this machine.
     for args in [&[][..], &["overview"]] {
         let program = Whizbang::without_database().env("PGPORT", "1").args(args.iter().copied());
@@ -454,7 +454,7 @@ fn who_names_no_database_is_told_how_and_offered_the_demo() {
 }
 
 #[tokio::test]
-async fn an_operation_at_which_nobody_works_is_to_be_gone_on_with() {
+async fn an_abandoned_operation_is_flagged_for_resuming() {
     let db = TestDatabase::new(Era::EPlus).await;
     let id = Uuid::now_v7();
     let begin = |id: Uuid, ago: &str| {
@@ -474,7 +474,7 @@ async fn an_operation_at_which_nobody_works_is_to_be_gone_on_with() {
     let (screen, resume) = (screen(), format!("whizbang operation resume {id}"));
     assert!(screen.contains("ACT NOW") && screen.contains(&resume), "{screen}");
     assert!(screen.contains("replay was interrupted 10m ago, 5 messages are left"), "{screen}");
-    // Who works at it holds this lock.
+    // A process working on the operation holds this lock.
     let mut working = db.connect().await;
     let lock = "SELECT pg_advisory_lock_shared(hashtext('whizbang_operator.operation'), hashtext($1::uuid::text))::text";
     sqlx::query(lock).bind(id).execute(&mut working).await.unwrap();
@@ -483,7 +483,7 @@ async fn an_operation_at_which_nobody_works_is_to_be_gone_on_with() {
 }
 
 #[tokio::test]
-async fn the_replay_after_an_outage_goes_by_the_error_and_is_not_offered_for_what_it_skips() {
+async fn the_suggested_replay_filters_by_error_and_omits_what_it_would_skip() {
     let db = TestDatabase::new(Era::C).await;
     let run = |line: &str| Whizbang::new(&db).args(line.split(' ')).run().stdout;
     let died = |error: &str| DeadLetter::alone().reason(5).error(error).column("recovery_attempts", 9);
@@ -501,7 +501,7 @@ async fn the_replay_after_an_outage_goes_by_the_error_and_is_not_offered_for_wha
 }
 
 #[tokio::test]
-async fn a_starving_inbox_is_to_be_seen_to_now_and_check_agrees() {
+async fn a_starving_inbox_is_urgent_and_check_agrees() {
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
     let hog = db.insert(Row::inbox().column("stream_id", Value::Null).at("-9m")).await;

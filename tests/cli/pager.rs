@@ -53,7 +53,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn a_reader_that_has_seen_enough_is_no_failure_of_a_list() {
+async fn a_closed_pipe_does_not_fail_a_list() {
     let db = TestDatabase::new(Era::C).await;
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata, status, attempts, error)
@@ -67,7 +67,7 @@ async fn a_reader_that_has_seen_enough_is_no_failure_of_a_list() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    // Less than the list is long, and more than nothing.
+    // Read only the start of the list.
     let read = list.stdout.take().unwrap().read(&mut [0]).unwrap();
     let output = list.wait_with_output().unwrap();
     assert_eq!((read, output.status.code()), (1, Some(0)), "{output:?}");

@@ -12,19 +12,19 @@ use crate::support::row::{Row, time};
 
 on_every_era!(
     most_attempts_come_first_then_the_oldest,
-    the_first_page_says_the_same_when_more_is_asked,
+    both_first_page_statements_agree,
     candidates_come_by_time_on_request,
     a_row_that_cannot_be_read_is_a_placeholder,
     an_at_most_once_occurrence_shows_however_its_keys_are_written,
-    ages_go_by_the_clock_of_the_server,
+    ages_use_the_server_clock,
     a_row_over_the_cap_shows_though_no_failure_was_reported,
     failed_only_wants_the_failed_bit_and_a_schedule,
     projections_are_judged_by_failures_where_they_are_counted,
     dies_in_says_when_the_service_gives_up,
-    what_no_claim_finishes_dies_never,
+    a_row_that_no_claim_finishes_never_dies,
     every_filter_narrows_the_list,
-    where_finds_a_tenant_in_metadata_scope_and_body,
-    where_finds_a_projection_by_its_event,
+    the_where_flag_finds_a_tenant_in_metadata_scope_and_body,
+    the_where_flag_finds_a_projection_by_its_event,
     an_id_in_two_tables_is_two_rows_of_the_list,
     the_histogram_counts_failed_rows_only,
     the_histogram_groups_by_all_it_offers,
@@ -79,8 +79,8 @@ async fn most_attempts_come_first_then_the_oldest(db: TestDatabase) {
     assert_eq!((paged.as_slice(), after), (order.as_slice(), None));
 }
 
-/// Where nothing else is asked, another statement answers.
-async fn the_first_page_says_the_same_when_more_is_asked(db: TestDatabase) {
+/// The plain first page uses a different statement.
+async fn both_first_page_statements_agree(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = table.row().attempts(12).failures(12).failed("boom\n   at Shop.Pay()").at("-2h");
         db.insert(row.parked()).await;
@@ -94,7 +94,7 @@ async fn candidates_come_by_time_on_request(db: TestDatabase) {
     let stored = time("-2h");
     let row = |table: WorkTable, attempts: i32| table.row().attempts(attempts).failures(attempts);
     let oldest = db.insert(row(WorkTable::Perspective, 10).at("-9h")).await;
-    // Of the same time: by id, over the tables.
+    // Ties are ordered by id, across tables.
     let mut tied = Vec::new();
     for (table, attempts) in [(WorkTable::Inbox, 40), (WorkTable::Outbox, 11), (WorkTable::Perspective, 12)] {
         tied.push(db.insert(row(table, attempts).at(&stored)).await);
@@ -152,7 +152,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         assert_eq!(data[0]["table"], data[1]["table"]);
         assert!(data[0]["error"].as_str().unwrap().contains("status"), "{data}");
         assert!(list.stderr.contains(&format!("warning: row {odd} could not be read")), "{}", list.stderr);
-        // A page that ends with it leads on.
+        // Paging continues after a page that ends with this row.
         let first = poison(&db, &["list", "--table", table.name(), "--limit", "1", "-o", "json"]).json();
         let cursor = first["page"]["next"].as_str().unwrap();
         assert_eq!(listed(&db, &["--table", table.name(), "--after", cursor]), [good.to_string()]);
@@ -174,7 +174,7 @@ async fn an_at_most_once_occurrence_shows_however_its_keys_are_written(db: TestD
     }
 }
 
-async fn ages_go_by_the_clock_of_the_server(db: TestDatabase) {
+async fn ages_use_the_server_clock(db: TestDatabase) {
     let row = |age: &str| Row::outbox().attempts(12).failed("boom").at(age);
     let (old, new) = (db.insert(row("-3h")).await.to_string(), db.insert(row("-10m")).await.to_string());
     for (flag, wanted) in [("--older-than", &old), ("--newer-than", &new)] {
@@ -246,7 +246,7 @@ async fn dies_in_says_when_the_service_gives_up(db: TestDatabase) {
     assert_eq!(minutes(&raised), Some(10));
 }
 
-async fn what_no_claim_finishes_dies_never(db: TestDatabase) {
+async fn a_row_that_no_claim_finishes_never_dies(db: TestDatabase) {
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -298,7 +298,7 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
     assert_eq!(poison(&db, &["list", "--failure-reason", "bad-luck"]).status, 2);
 }
 
-async fn where_finds_a_tenant_in_metadata_scope_and_body(db: TestDatabase) {
+async fn the_where_flag_finds_a_tenant_in_metadata_scope_and_body(db: TestDatabase) {
     for table in [WorkTable::Outbox, WorkTable::Inbox] {
         let row = || table.row().attempts(10).failed("boom");
         let by_scope = db.insert(row().scope(json!({"t": "zeta", "u": "u-7002"}))).await;
@@ -317,7 +317,7 @@ async fn where_finds_a_tenant_in_metadata_scope_and_body(db: TestDatabase) {
     assert_eq!(groups(&db, &["--by", "tenant"]), [(json!("acme"), 4), (json!("zeta"), 2)]);
 }
 
-async fn where_finds_a_projection_by_its_event(db: TestDatabase) {
+async fn the_where_flag_finds_a_projection_by_its_event(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let event = db
         .insert(

@@ -1,4 +1,4 @@
-//! Commands that are printed: each that names what it is about works as it is pasted.
+//! Printed commands with concrete arguments work when pasted.
 
 use std::fs;
 use std::path::Path;
@@ -7,7 +7,7 @@ use clap::Parser;
 use clap::error::ErrorKind;
 use uuid::Uuid;
 use whizbang::testing::Cli;
-use whizbang::testing::printed::Command;
+use whizbang::testing::Command;
 
 use crate::on_every_era;
 use crate::support::command::Whizbang;
@@ -16,19 +16,19 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
 
-on_every_era!(a_command_in_a_refusal_works_as_it_is_pasted);
+on_every_era!(a_command_in_a_refusal_works_when_pasted);
 
-/// What stands in backquotes and begins with the name of the program.
+/// The backquoted commands in a text.
 fn commands(text: &str) -> Vec<&str> {
     text.split('`').skip(1).step_by(2).filter(|command| command.starts_with("whizbang ")).collect()
 }
 
-/// As a shell takes it, with a reason filled in.
+/// Splits a command as a shell would, and fills in a reason.
 fn words(command: &str) -> Vec<String> {
     command.replace("'..'", "test").split_whitespace().map(str::to_owned).collect()
 }
 
-async fn a_command_in_a_refusal_works_as_it_is_pasted(db: TestDatabase) {
+async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
     db.insert(DeadLetter::outbox().status(4)).await;
     let live = db.insert(Row::live_instance().column("last_heartbeat_at", time("1h"))).await;
     let [old, twice, parked, waiting] = [Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7()];
@@ -93,7 +93,7 @@ async fn a_command_in_a_refusal_works_as_it_is_pasted(db: TestDatabase) {
     assert!(told.contains(&remedy), "{told}");
 }
 
-/// Every command that the sources print, with an id for what is put into it.
+/// Parses every command in the sources, with an id for each placeholder.
 #[test]
 fn every_printed_command_is_one_that_the_program_takes() {
     let id = "0198c9a4-0000-7000-8000-000000000001";
@@ -110,7 +110,7 @@ fn every_printed_command_is_one_that_the_program_takes() {
             let own = path.ends_with("domain/printed.rs");
             for line in text.lines().filter(|line| !own && !line.trim_start().starts_with("//")) {
                 let printed = line.split("command!(\"").skip(1).map(|rest| rest.split('"').next().unwrap());
-                // What begins with the name of a command that is put in is known when it is put in.
+                // Skip commands whose name is itself a placeholder.
                 for command in printed.filter(|command| !command.starts_with('{') && !command.contains("_ID"))
                 {
                     seen += 1;
@@ -139,7 +139,7 @@ fn every_printed_command_is_one_that_the_program_takes() {
                         Err(error) => wrong.push(format!("{}: {line}: {error}", path.display())),
                     }
                 }
-                // Others are mentioned, and what they are about is left open.
+                // Other commands are only mentioned, without arguments.
                 for command in commands(line).into_iter().filter(|command| !command.contains(" ..")) {
                     mentioned += 1;
                     match Cli::try_parse_from(words(command)) {

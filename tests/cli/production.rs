@@ -72,7 +72,7 @@ async fn a_password_is_never_shown() {
 }
 
 #[tokio::test]
-async fn a_production_profile_that_a_variable_sets_aside_is_told() {
+async fn overriding_a_production_profile_by_variable_is_reported() {
     let (db, id) = database_with_a_row().await;
     let config = |environment: &str| {
         format!(

@@ -1,4 +1,4 @@
-//! `audit prune`: images of rows go after their time, nothing else does, and the audit tells it from a change.
+//! `audit prune` removes only expired row images, and verification can tell that from tampering.
 
 use serde_json::Value;
 
@@ -12,7 +12,7 @@ use crate::support::row::Row;
 
 on_every_era!(
     images_go_and_everything_else_stays,
-    images_of_what_waits_or_is_dead_stay,
+    images_of_waiting_or_dead_messages_are_kept,
     a_dry_run_of_a_prune_tells_and_changes_nothing,
     what_is_pruned_says_so,
     many_chunks_are_pruned_and_verified,
@@ -42,7 +42,7 @@ fn verify(db: &TestDatabase, status: i32) -> Value {
     Whizbang::new(db).args(["audit", "verify", "-o", "json"]).run().expect_status(status).json()
 }
 
-/// Lets all that was done have been done 200 days ago, as if the clock had been another then: the chain says the same.
+/// Backdates all operations by 200 days, keeping the chain valid.
 async fn age(db: &TestDatabase) {
     db.execute(
         "SET session_replication_role = replica;
@@ -69,7 +69,6 @@ async fn age(db: &TestDatabase) {
     .await;
 }
 
-/// How many items have images.
 async fn images(db: &TestDatabase) -> i64 {
     db.scalar(
         "SELECT count(*) FROM whizbang_operator.items WHERE before IS NOT NULL OR jsonb_typeof(after) <> 'null'",
@@ -114,7 +113,7 @@ async fn images_go_and_everything_else_stays(db: TestDatabase) {
     verify(&db, 0);
 }
 
-async fn images_of_what_waits_or_is_dead_stay(db: TestDatabase) {
+async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     for table in WorkTable::ALL {
         let row = db.insert(table.row()).await.to_string();
         act(&db, &["park", "--accept-deletion", &row]).expect_status(0);
@@ -155,7 +154,7 @@ async fn images_of_what_waits_or_is_dead_stay(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn what_an_open_undo_goes_by_stays() {
+async fn images_that_an_open_undo_needs_are_kept() {
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     age(&db).await;
@@ -260,7 +259,7 @@ async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {
 #[tokio::test]
 async fn a_prune_hides_no_change() {
     let replica = "SET session_replication_role = replica;";
-    // Changed before: it is left as it is, and told.
+    // Tampered with before the prune: left alone and reported.
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     age(&db).await;
@@ -276,7 +275,7 @@ async fn a_prune_hides_no_change() {
         "UPDATE whizbang_operator.items SET message = 'x' WHERE before IS NULL AND message_id IS NOT NULL",
         "DELETE FROM whizbang_operator.items WHERE before IS NULL AND message_id IS NOT NULL",
         "UPDATE whizbang_operator.items SET before = '{}' WHERE before IS NULL AND message_id IS NOT NULL",
-        // Without what proves it, it is a change like any other.
+        // Without its proof, a prune looks like tampering.
         "DELETE FROM whizbang_operator.pruned",
     ] {
         let db = TestDatabase::new(Era::C).await;
@@ -304,7 +303,7 @@ async fn a_prune_hides_no_change() {
 }
 
 #[tokio::test]
-async fn a_broken_record_after_a_prune_is_named_and_what_it_proves_is_not() {
+async fn after_a_prune_only_the_broken_record_is_named() {
     let db = TestDatabase::new(Era::C).await;
     parked_and_gone(&db).await;
     age(&db).await;
@@ -321,7 +320,7 @@ async fn a_broken_record_after_a_prune_is_named_and_what_it_proves_is_not() {
 }
 
 #[tokio::test]
-async fn images_go_by_the_prune_alone() {
+async fn only_a_prune_may_remove_images() {
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     let refused = |sql: &str, why: &str| {

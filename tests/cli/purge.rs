@@ -11,14 +11,14 @@ use crate::support::row::{Row, time};
 use crate::support::services::add_billing_service;
 
 on_every_era!(
-    a_purge_takes_what_is_finished_and_old_alone,
+    a_purge_takes_only_old_finished_dead_letters,
     a_purge_needs_a_bound_on_age,
     what_was_purged_comes_back_as_it_was,
     some_of_a_purge_come_back_by_their_ids,
-    what_is_there_is_not_overwritten,
+    restore_does_not_overwrite_existing_rows,
     what_is_no_longer_finished_stays,
-    what_shows_that_a_message_ran_stays_while_that_matters,
-    what_may_be_another_service_s_is_purged_only_when_said_so,
+    evidence_that_a_message_ran_is_kept_while_needed,
+    purging_a_possibly_foreign_dead_letter_needs_a_flag,
     an_envelope_that_no_record_can_bring_back_stays,
 );
 
@@ -55,7 +55,7 @@ async fn count(db: &TestDatabase) -> i64 {
     db.scalar("SELECT count(*) FROM wh_dead_letters").await
 }
 
-async fn a_purge_takes_what_is_finished_and_old_alone(db: TestDatabase) {
+async fn a_purge_takes_only_old_finished_dead_letters(db: TestDatabase) {
     let mut gone = Vec::new();
     for table in WorkTable::ALL {
         gone.push(db.insert(finished(table.dead_letter(), 4, "")).await);
@@ -128,12 +128,12 @@ async fn some_of_a_purge_come_back_by_their_ids(db: TestDatabase) {
     let unknown = Uuid::now_v7().to_string();
     let restored = dlq(&db, &["restore", &purged, &ids[1], &ids[1], &unknown, "--yes"]).expect_status(3);
     assert_eq!((totals(&restored), count(&db).await), ([1, 0, 1], 1));
-    // Of an operation that is no purge there is nothing to restore.
+    // Only a purge can be restored.
     let restored = operation(&restored);
     dlq(&db, &["restore", &restored, &ids[1], "--yes"]).expect_status(6);
 }
 
-async fn what_is_there_is_not_overwritten(db: TestDatabase) {
+async fn restore_does_not_overwrite_existing_rows(db: TestDatabase) {
     let id = db.insert(finished(DeadLetter::outbox(), 4, "")).await;
     let purged = operation(&purge(&db, &[]).expect_status(0));
     db.insert(DeadLetter::inbox().id(id)).await;
@@ -153,7 +153,7 @@ async fn what_is_no_longer_finished_stays(db: TestDatabase) {
     assert_eq!(count(&db).await, 1);
 }
 
-async fn what_shows_that_a_message_ran_stays_while_that_matters(db: TestDatabase) {
+async fn evidence_that_a_message_ran_is_kept_while_needed(db: TestDatabase) {
     let message = Uuid::now_v7();
     let open = db.insert(DeadLetter::outbox().source(message).at("-90d").status(2)).await;
     db.insert(finished(DeadLetter::outbox().source(message), 3, "-40d")).await;
@@ -161,12 +161,12 @@ async fn what_shows_that_a_message_ran_stays_while_that_matters(db: TestDatabase
     assert!(output.stdout.contains("still-needed"), "{}", output.stdout);
     db.execute(&format!("UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id = '{open}'"))
         .await;
-    // From what was given up it could still be replayed; once that is gone, nothing rests on it.
+    // The given-up dead letter could still be replayed. Once it is gone, nothing depends on this one.
     assert_eq!(totals(&purge(&db, &[])), [1, 1, 0]);
     assert_eq!(totals(&purge(&db, &[])), [1, 0, 0]);
 }
 
-async fn what_may_be_another_service_s_is_purged_only_when_said_so(db: TestDatabase) {
+async fn purging_a_possibly_foreign_dead_letter_needs_a_flag(db: TestDatabase) {
     add_billing_service(&db).await;
     db.insert(finished(DeadLetter::outbox(), 4, "")).await;
     let of_ours = ["--schema", "orders_svc"];

@@ -59,7 +59,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     assert!(output.stderr.contains("1 of 3 questions have no answer"), "{}", output.stderr);
     assert!(output.stderr.contains("5 sagas were not asked about"), "{}", output.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
-    // What it would refuse is not advised, and what it would not is advised whole.
+    // A command is suggested only if it would be accepted, and then in full.
     let advice = "--apply --max-repairs";
     let proposed = reconcile(&db, &config, &[]).expect_status(1);
     assert!(!proposed.stderr.contains(advice), "{}", proposed.stderr);
@@ -132,7 +132,7 @@ async fn an_open_finding_is_repaired_by_the_policy_of_its_invariant_unless_a_per
 }
 
 #[tokio::test]
-async fn an_invariant_that_cannot_be_checked_may_say_who_repairs_so_that_nothing_is_repaired() {
+async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
     let (db, _) = paid("PAID").await;
     let broken = SHIPPED.replace("POLICY", "human").replace("FROM checkouts", "FROM gone");
     let config = format!("{}{broken}", by_policy("compensate"));
@@ -149,7 +149,7 @@ async fn an_invariant_that_cannot_be_checked_may_say_who_repairs_so_that_nothing
 }
 
 #[tokio::test]
-async fn a_saga_that_the_query_gives_twice_is_not_repaired_and_keeps_no_other_from_it() {
+async fn a_duplicated_saga_is_skipped_without_blocking_others() {
     let (db, twice) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
     let doubling = format!("FROM checkouts JOIN generate_series(1, 2) AS n ON n = 1 OR id = '{twice}'");

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::{Value, json};
 use uuid::Uuid;
 use whizbang::testing::Cli;
-use whizbang::testing::Kind;
+use whizbang::testing::Outline;
 use whizbang::testing::kinds;
 
 use crate::on_eras;
@@ -243,9 +243,9 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
     assert_eq!(seen.iter().map(String::as_str).collect::<BTreeSet<_>>(), all, "every kind was seen");
 }
 
-/// Holds a report against its kind; gives the kind's name.
+/// Checks a report against its kind, and returns the kind's name.
 fn checked(report: &Value, told: &str) -> String {
-    let known: BTreeMap<&str, &Kind> = kinds().into_iter().map(|kind| (kind.name, kind)).collect();
+    let known: BTreeMap<&str, Outline> = kinds().into_iter().map(|kind| (kind.name, kind)).collect();
     let keys = |value: &Value| value.as_object().unwrap().keys().cloned().collect::<Vec<String>>();
     assert_eq!(keys(report), ["kind", "version", "generated_at", "data", "page", "summary"], "{told}");
     let name = report["kind"].as_str().unwrap();

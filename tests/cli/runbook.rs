@@ -204,7 +204,7 @@ async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db:
 }
 
 #[test]
-fn a_file_is_begun_with_the_example_and_each_wrong_line_is_named() {
+fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
     let run = |text: &str| {
         let book = Book::new(text);
         let file = book.folder.path().join("nightly.toml");
@@ -221,7 +221,7 @@ fn a_file_is_begun_with_the_example_and_each_wrong_line_is_named() {
 }
 
 #[tokio::test]
-async fn a_runbook_that_only_looks_needs_no_record() {
+async fn a_read_only_runbook_needs_no_record() {
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let book = Book::new("[[step]]\nname = \"a\"\nrun = [\"overview\"]\n");
@@ -233,7 +233,7 @@ async fn a_runbook_that_only_looks_needs_no_record() {
 #[tokio::test]
 async fn a_runbook_runs_once_at_a_time() {
     let db = TestDatabase::new(Era::C).await;
-    // The lock is that of its name: whoever holds it, here another session.
+    // The lock is keyed by the runbook's name. Here another session holds it.
     let slow = Book::new("[[step]]\nname = \"a\"\nrun = [\"dlq\", \"list\", \"--error-matches\", \"x\"]\n");
     let mut blocker = db.connect().await;
     sqlx::raw_sql("BEGIN; LOCK TABLE wh_dead_letters IN ACCESS EXCLUSIVE MODE")
@@ -292,7 +292,7 @@ async fn a_runbook_that_is_killed_takes_its_step_along() {
     let (running, _blocker) = held_up(&db, &Book::new(HOLD)).await;
     running.signal(nix::sys::signal::Signal::SIGKILL);
     running.wait();
-    // The next run may begin at once, and must not meet it.
+    // The next run may start immediately, and must not overlap with this step.
     let begun = Instant::now();
     while db.scalar::<i64>(WAITING).await > 0 {
         assert!(begun.elapsed() < Duration::from_secs(10), "the step goes on");
@@ -324,7 +324,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
 }
 
 #[tokio::test]
-async fn a_password_stands_in_no_argument_of_a_step() {
+async fn no_password_appears_in_step_arguments() {
     let db = TestDatabase::new(Era::C).await;
     let book = Book::new("[[step]]\nname = \"who\"\nrun = [\"config\", \"show\", \"--origin\"]\n");
     let file = book.folder.path().join("nightly.toml");

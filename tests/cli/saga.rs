@@ -57,14 +57,13 @@ pub async fn create_tables(db: &TestDatabase) {
     .await;
 }
 
-/// A database with them, on the newest schema: what depends on the era has tests of its own.
+/// A database with the saga tables on the newest schema. Era-specific behaviour has its own tests.
 pub async fn database() -> TestDatabase {
     let db = TestDatabase::new(Era::EPlus).await;
     create_tables(&db).await;
     db
 }
 
-/// A checkout to be inserted.
 pub struct Checkout {
     id: String,
     columns: Vec<(&'static str, String)>,
@@ -76,31 +75,28 @@ pub fn checkout(n: u32, state: &str) -> Checkout {
     checkout.with("state", state).with("started_at", &time("-5m")).with("updated_at", &time("-1m"))
 }
 
-/// The id of a checkout.
 pub fn checkout_id(n: u32) -> String {
     format!("0198c9a4-0000-7000-8000-{n:012}")
 }
 
 impl Checkout {
-    /// With this value in a column.
     pub fn with(mut self, column: &'static str, value: &str) -> Self {
         self.columns.retain(|(known, _)| *known != column);
         self.columns.push((column, value.to_owned()));
         self
     }
 
-    /// Began and changed then.
+    /// Sets the start and update times.
     pub fn times(self, started_at: &str, updated_at: &str) -> Self {
         self.with("started_at", &time(started_at)).with("updated_at", &time(updated_at))
     }
 
-    /// With nothing in a column.
+    /// Leaves a column NULL.
     pub fn without(mut self, column: &'static str) -> Self {
         self.columns.retain(|(known, _)| *known != column);
         self
     }
 
-    /// Inserts it; gives its id.
     pub async fn insert(self, db: &TestDatabase) -> String {
         let names: Vec<&str> = self.columns.iter().map(|(name, _)| *name).collect();
         let values: Vec<String> = self.columns.iter().map(|(_, value)| format!("'{value}'")).collect();
@@ -115,7 +111,6 @@ impl Checkout {
     }
 }
 
-/// Runs `saga ..` with the configuration.
 pub fn saga(db: &TestDatabase, args: &[&str]) -> Output {
     saga_with(db, CONFIG, args)
 }
@@ -125,7 +120,6 @@ pub fn saga_with(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
     Whizbang::new(db).config(config).args(["saga"]).args(args).run()
 }
 
-/// The rows of a report.
 pub fn rows(output: &Output) -> Vec<Value> {
     output.json()["data"].as_array().unwrap().clone()
 }

@@ -16,10 +16,10 @@ on_every_era!(
     list_histogram_and_change_see_the_same_dead_letters,
     a_plan_counts_each_error_however_often_it_comes_again,
     every_verb_on_work_rows_takes_a_selection,
-    an_id_that_is_in_two_tables_is_changed_in_those_that_a_filter_finds_it_in,
+    an_id_in_two_tables_is_changed_only_where_the_filter_matches,
     a_table_alone_selects_nothing,
     a_note_is_added_to_all_that_a_filter_finds,
-    a_regular_expression_that_is_none_is_named,
+    an_invalid_regular_expression_is_named,
 );
 
 on_eras!([era_d D, era_e E, era_e_plus EPlus] inbox_rows_without_their_state_are_found);
@@ -49,7 +49,6 @@ fn listed(db: &TestDatabase, list: [&str; 2], filter: &[&str]) -> Vec<Value> {
     program(db, &words).run().expect_status(0).json()["data"].as_array().unwrap().clone()
 }
 
-/// How many a histogram counts.
 fn counted(db: &TestDatabase, noun: &str, filter: &[&str]) -> u64 {
     let words = [&[noun, "histogram", "--by", "reason"], filter].concat();
     let histogram = program(db, &words).run().expect_status(0).json();
@@ -287,7 +286,7 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
 }
 
-async fn an_id_that_is_in_two_tables_is_changed_in_those_that_a_filter_finds_it_in(db: TestDatabase) {
+async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDatabase) {
     let ids: Vec<Uuid> = (0..6).map(|_| Uuid::now_v7()).collect();
     for &id in &ids {
         db.insert(Row::outbox().id(id).message_type("Twin")).await;
@@ -307,7 +306,7 @@ async fn an_id_that_is_in_two_tables_is_changed_in_those_that_a_filter_finds_it_
     assert_eq!((done(&changed), parked(&db).await), (12, (0, 0)));
 }
 
-// `promote $ID --table outbox` is what we print, and what is left of it where the variable is empty.
+// We print `promote $ID --table outbox`. With an empty variable, only the table remains.
 async fn a_table_alone_selects_nothing(db: TestDatabase) {
     db.insert(Row::outbox()).await;
     db.insert(DeadLetter::outbox()).await;
@@ -334,7 +333,7 @@ async fn a_note_is_added_to_all_that_a_filter_finds(db: TestDatabase) {
     assert_eq!(with, 2);
 }
 
-async fn a_regular_expression_that_is_none_is_named(db: TestDatabase) {
+async fn an_invalid_regular_expression_is_named(db: TestDatabase) {
     let failed = program(&db, &["dlq", "list", "--error-matches", "("]).run().expect_status(2);
     assert!(failed.stderr.contains("regular expression"), "{}", failed.stderr);
 }

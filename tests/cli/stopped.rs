@@ -1,4 +1,4 @@
-//! One of two instances stops: what the service sees to by itself needs nobody, as long as it has time for it.
+//! One of two instances stops. Work that the service takes over needs no operator until the takeover is overdue.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
 
 on_every_era!(
-    work_of_an_instance_that_stopped_needs_nobody_until_it_should_have_gone_on,
+    work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue,
     with_no_instance_alive_that_is_the_cause,
     a_lease_of_an_instance_that_stopped_is_no_finding_at_once,
 );
@@ -44,7 +44,7 @@ async fn service(db: &TestDatabase) -> Service {
     Service { owner, stream: streams[0], worked_on: streams.pop().unwrap() }
 }
 
-/// The instance was last heard of then.
+/// Sets the instance's last heartbeat.
 async fn silent_since(db: &TestDatabase, instance: Uuid, when: &str) {
     let heartbeat = time(when);
     db.execute(&format!(
@@ -86,7 +86,7 @@ fn explained(db: &TestDatabase, stream: Uuid) -> (Value, String, Vec<String>) {
     (lane, text, names)
 }
 
-async fn work_of_an_instance_that_stopped_needs_nobody_until_it_should_have_gone_on(db: TestDatabase) {
+async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: TestDatabase) {
     let Service { owner, stream, worked_on } = service(&db).await;
     assert_eq!(need_somebody(&db), 1);
 
@@ -132,7 +132,7 @@ async fn with_no_instance_alive_that_is_the_cause(db: TestDatabase) {
         assert!(text.contains("start the service"), "{text}");
         assert_eq!(remedies, ["wait"]);
     }
-    // What was tried again and again may be what ends the instances.
+    // An item with many attempts may be what crashes the instances.
     db.execute("UPDATE wh_perspective_events SET attempts = 5").await;
     assert!(explained(&db, worked_on).2.contains(&"promote".to_owned()));
 }

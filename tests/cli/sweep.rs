@@ -12,7 +12,7 @@ use crate::support::row::time;
 
 on_every_era!(
     a_sweep_leaves_the_dead_letters_as_the_service_s_own_does,
-    a_sweep_takes_what_passes_the_filter_alone,
+    a_sweep_takes_only_what_matches_the_filter,
     what_the_service_would_run_twice_is_not_swept,
     a_planned_sweep_is_applied_later,
 );
@@ -24,8 +24,7 @@ fn sweep(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(fixed).args(args.iter().copied()).run()
 }
 
-/// Every dead letter of a test, whatever its state, by id; without what only we write, and with times as whether they
-/// are set.
+/// All dead letters by id, without the values that only we write, and with times reduced to set or unset.
 async fn letters(db: &TestDatabase) -> Value {
     db.scalar(
         "SELECT coalesce(jsonb_object_agg(d.dead_letter_id, to_jsonb(d) - '{operator_notes,operator_actor}'::text[]
@@ -84,7 +83,7 @@ async fn pending(db: &TestDatabase, id: Uuid) -> bool {
     .await
 }
 
-async fn a_sweep_takes_what_passes_the_filter_alone(db: TestDatabase) {
+async fn a_sweep_takes_only_what_matches_the_filter(db: TestDatabase) {
     let ours = db.insert(DeadLetter::outbox().message_type("Ours.Placed").generation("old")).await;
     db.insert(DeadLetter::outbox().message_type("Ours.Placed").generation("older")).await;
     db.insert(DeadLetter::outbox().message_type("Other.Placed").generation("old")).await;

@@ -38,7 +38,7 @@ fn park(program: Whizbang, id: Uuid) -> Whizbang {
     program.args(["park", "--yes", "--reason", "incident"]).args([id.to_string()])
 }
 
-/// The exit code, the message and the hint, which are all there is on standard error.
+/// Asserts the exit code, and that standard error has only this message and hint.
 #[track_caller]
 fn trouble(output: Output, status: i32, message: &str, hint: &str) {
     let output = output.expect_status(status);
@@ -59,12 +59,11 @@ pub async fn hold(db: &TestDatabase, sql: &str) -> PgConnection {
 
 const LOCK_TABLE: &str = "LOCK TABLE wh_dead_letters IN ACCESS EXCLUSIVE MODE";
 
-/// Waits until the program waits for a lock.
 pub async fn until_it_waits(db: &TestDatabase) {
     until(db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 1").await;
 }
 
-/// Waits until no session of the program is in a transaction: what was given up has been stopped on the server.
+/// Waits until the program has no open transaction, which shows that abandoned work was stopped on the server.
 async fn until_it_is_gone(db: &TestDatabase) {
     until(db, "count(xact_start) = 0").await;
 }
@@ -232,7 +231,7 @@ async fn a_terminal_that_is_gone_stops_it_on_the_server_too_unless_nohup_started
     let id = db.insert(Row::outbox()).await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
     let waiting = || park(Whizbang::new(&db), id).args(["--lock-timeout", "60s"]);
-    // Whoever runs the tests may ignore SIGHUP, and what they start would, too.
+    // The test runner may ignore SIGHUP, and child processes would inherit that.
     let running = waiting().through(["env", "--default-signal=HUP"]).spawn();
     until_it_waits(&db).await;
     running.signal(Signal::SIGHUP);

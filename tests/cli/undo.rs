@@ -1,4 +1,4 @@
-//! `undo` and `operation undo`: what an operation did is taken back to the last column, or left alone where somebody else went on.
+//! `undo` and `operation undo` restore every column, and skip rows that someone else has changed since.
 
 use std::time::Duration;
 
@@ -20,29 +20,29 @@ on_every_era_and_e!(
     an_undone_decision_leaves_every_table_as_it_was,
     an_undone_sweep_leaves_every_table_as_it_was,
     an_undone_import_leaves_every_table_as_it_was,
-    what_becomes_of_a_row_is_told_and_does_not_keep_it_from_being_as_it_was,
+    a_warning_about_a_row_does_not_prevent_its_undo,
     the_last_change_of_the_same_actor_is_taken_back,
-    a_change_that_has_no_undo_is_told_and_nothing_before_it_undone,
+    undo_stops_at_a_change_that_cannot_be_undone,
 );
 
 on_every_era!(
     an_undone_replay_leaves_every_table_as_it_was,
     an_undone_edit_leaves_every_table_as_it_was,
-    an_edit_or_import_that_somebody_went_on_with_stays,
-    a_dead_letter_that_the_service_deleted_is_made_anew,
-    what_moved_on_is_left_alone_and_told,
+    an_edit_or_import_that_changed_since_is_not_undone,
+    a_dead_letter_that_the_service_deleted_is_recreated,
+    rows_that_changed_since_are_skipped_and_reported,
     a_row_that_a_worker_touched_stays_in_its_table,
     what_would_run_twice_is_not_taken_back,
-    what_was_undone_is_as_if_it_had_never_been,
+    later_operations_ignore_an_undone_one,
     an_operation_is_undone_once,
     an_undo_is_planned_and_applied_later,
-    a_killed_undo_goes_on_where_it_was,
+    a_killed_undo_resumes_where_it_stopped,
     what_cannot_be_undone_is_refused,
 );
 
 on_era_e!(
-    an_event_that_the_service_added_stays_and_that_is_told,
-    a_projection_that_was_told_to_rewind_does_so_and_that_is_told,
+    an_event_that_the_service_added_stays_and_that_is_reported,
+    a_projection_that_was_told_to_rewind_does_so_and_that_is_reported,
 );
 
 const SURROUNDINGS: [&str; 4] = ["--allow-out-of-order", "--allow-lossy", "--assume-own", "--again"];
@@ -57,7 +57,7 @@ fn messages(db: &TestDatabase) -> impl Iterator<Item = WorkTable> {
     WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective)
 }
 
-/// Makes the change, and gives its operation.
+/// Makes the change and returns its operation id.
 #[track_caller]
 fn change(db: &TestDatabase, args: &[&str]) -> String {
     change_with(db, args, "")
@@ -86,7 +86,7 @@ fn skipped(output: &Output) -> (String, String) {
     (text("code"), text("message"))
 }
 
-/// Makes a change that must change something, and takes it back, which must leave nothing of it.
+/// Asserts that a change has an effect, and that undoing it leaves no trace.
 async fn there_and_back(db: &TestDatabase, args: &[&str]) {
     there_and_back_with(db, args, "").await;
 }
@@ -97,7 +97,7 @@ async fn there_and_back_with(db: &TestDatabase, args: &[&str], input: &str) {
     assert_ne!(db.checksum_wh_tables().await, before, "{args:?} changed nothing");
     program(db, &changed.way_back()).run().expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
-    // All of it is skipped the second time, with the flags too that it took once.
+    // A second undo skips everything, even with the flags that the first one needed.
     let operation = changed.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
     let flags = ["--keep-attempts", "--accept-deletion", "--break-at-most-once"];
     let again = undo(db, &operation, &flags).expect_status(6);
@@ -155,7 +155,7 @@ async fn an_undone_promote_leaves_every_table_as_it_was(db: TestDatabase) {
             }
         }
     }
-    // JSON null is something else than nothing.
+    // JSON null differs from SQL NULL.
     let id = db.insert(Row::outbox().column("stream_id", json!(null))).await.to_string();
     db.execute("UPDATE wh_outbox SET event_data = 'null', metadata = 'null', scope = 'null'").await;
     there_and_back(&db, &["promote", "--generation", "1.0", &id]).await;
@@ -276,7 +276,7 @@ async fn an_undone_import_leaves_every_table_as_it_was(db: TestDatabase) {
     assert_eq!(left, [other], "what was there before is no part of the import");
 }
 
-async fn an_edit_or_import_that_somebody_went_on_with_stays(db: TestDatabase) {
+async fn an_edit_or_import_that_changed_since_is_not_undone(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for (then, why) in [("claim", "instance_id"), ("note", "operator_notes")] {
         let letter = db.insert(DeadLetter::outbox().at("-1h")).await.to_string();
@@ -303,7 +303,7 @@ async fn an_edit_or_import_that_somebody_went_on_with_stays(db: TestDatabase) {
     assert_eq!(left, [letters[0]]);
 }
 
-async fn a_dead_letter_that_the_service_deleted_is_made_anew(db: TestDatabase) {
+async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
     for table in messages(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
         if table == WorkTable::Inbox {
@@ -317,7 +317,7 @@ async fn a_dead_letter_that_the_service_deleted_is_made_anew(db: TestDatabase) {
     }
 }
 
-async fn what_moved_on_is_left_alone_and_told(db: TestDatabase) {
+async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let promoted = db.insert(Row::outbox()).await.to_string();
@@ -407,8 +407,8 @@ async fn an_undo_needs_no_dead_letters() {
     there_and_back(&db, &["park", &id]).await;
 }
 
-// Who parked a row, and what a park, a quarantine or a hold goes back to, is read from the operations before.
-async fn what_was_undone_is_as_if_it_had_never_been(db: TestDatabase) {
+// Earlier operations determine who parked a row and what ending a park, quarantine or hold restores.
+async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = db.insert(Row::outbox().stream(stream).scheduled_in("3h")).await;
     let letter = db.insert(DeadLetter::outbox().column("next_recovery_at", "2126-01-01T00:00:00Z")).await;
@@ -485,7 +485,7 @@ async fn an_undo_is_planned_and_applied_later(db: TestDatabase) {
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
 }
 
-async fn a_killed_undo_goes_on_where_it_was(db: TestDatabase) {
+async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
     let operation = many_promoted(&db, 300).await;
     let plan = ["operation", "undo", &operation, "--plan-only", "--reason", "r", "-o", "json"];
     let planned = Whizbang::new(&db).args(plan).run().expect_status(0);
@@ -512,7 +512,7 @@ async fn a_killed_undo_goes_on_where_it_was(db: TestDatabase) {
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
 }
 
-async fn what_becomes_of_a_row_is_told_and_does_not_keep_it_from_being_as_it_was(db: TestDatabase) {
+async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     let spent = || Row::outbox().attempts(12).failed("no");
     let steps: [(Row, &[&str], &str); 5] = [
@@ -562,7 +562,7 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     let told = format!(" by ada: it was the wrong one (operation {operation})");
     assert!(undone.stderr.contains(&told), "{}", undone.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
-    // The same command once more is no word about an older change.
+    // Repeating the command does not approve undoing an older change.
     let second = program(&db, &["undo", "--actor", "ada"]).run().expect_status(5);
     let older = second.stderr.split("`whizbang undo ").nth(1).unwrap().split(' ').next().unwrap();
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -571,7 +571,7 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     program(&db, &["undo", "--actor", "ada"]).run().expect_status(6);
 }
 
-async fn a_change_that_has_no_undo_is_told_and_nothing_before_it_undone(db: TestDatabase) {
+async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     let row = db.insert(Row::outbox()).await.to_string();
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     change(&db, &["park", &row]);
@@ -608,7 +608,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
     assert!(refused.stderr.contains(&format!("operation cancel {planned}")), "{}", refused.stderr);
 }
 
-async fn an_event_that_the_service_added_stays_and_that_is_told(db: TestDatabase) {
+async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestDatabase) {
     let told = "its event stays in the event store";
     let plan = |operation: &str| {
         let plan = ["undo", operation, "--dry-run", "--reason", "r"];
@@ -632,7 +632,7 @@ async fn an_event_that_the_service_added_stays_and_that_is_told(db: TestDatabase
     }
 }
 
-async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_told(db: TestDatabase) {
+async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: TestDatabase) {
     for (version, later) in [(1, true), (3, false)] {
         let (stream, event, last) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
         db.insert(Row::stored_event(stream, version).id(event)).await;

@@ -26,13 +26,11 @@ fn program(db: &TestDatabase, args: &[&str]) -> Whizbang {
     Whizbang::new(db).args(args.iter().copied()).args(["--reason", "test", "--yes", "-o", "json"])
 }
 
-/// Runs it; the exit code must be `status`.
 #[track_caller]
 fn change(db: &TestDatabase, status: i32, args: &[&str]) -> Output {
     program(db, args).run().expect_status(status)
 }
 
-/// The first item of a report.
 fn item(output: &Output) -> Value {
     output.json()["data"][0].clone()
 }

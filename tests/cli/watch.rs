@@ -1,4 +1,4 @@
-//! `watch`: the live screen on a terminal that is given back, and samples anywhere.
+//! `watch`: the live screen, restoring the terminal, and samples.
 
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
@@ -12,9 +12,9 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::terminal::Terminal;
 
-on_every_era!(samples_say_what_is_there_and_what_came_and_went);
+on_every_era!(samples_show_totals_arrivals_and_departures);
 
-/// The other screen is left, and the cursor is shown.
+/// Escape sequences that leave the alternate screen and show the cursor.
 const GIVEN_BACK: [&str; 2] = ["\u{1b}[?1049l", "\u{1b}[?25h"];
 
 #[track_caller]
@@ -39,7 +39,7 @@ async fn blocked(db: &TestDatabase) -> Uuid {
     stream
 }
 
-async fn samples_say_what_is_there_and_what_came_and_went(db: TestDatabase) {
+async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
     let stream = blocked(&db).await;
     let watch = Whizbang::new(&db).args(["watch", "-o", "ndjson", "--every", "4s", "--samples", "2"]).spawn();
     tokio::time::sleep(std::time::Duration::from_secs(2)).await;
@@ -54,7 +54,7 @@ async fn samples_say_what_is_there_and_what_came_and_went(db: TestDatabase) {
     let outbox = |sample: &Value, field: &str| sample["tables"][0][field].clone();
     assert_eq!((outbox(first, "waiting"), outbox(first, "parked")), (json!(1), json!(1)));
     assert_eq!((outbox(second, "waiting"), outbox(first, "stored")), (json!(4), Value::Null));
-    // The server counts a moment later, rows of before the first sample perhaps too.
+    // Server statistics lag, so they may include rows from before the first sample.
     assert!(outbox(second, "stored").as_i64().unwrap() >= 3, "{second}");
     assert_eq!(outbox(second, "taken"), json!(0));
     assert_eq!(first["reasons"], json!([{"failure_reason": "max-attempts-exceeded", "count": 1}]));
@@ -120,7 +120,7 @@ async fn the_screen_follows_what_happens() {
 }
 
 #[tokio::test]
-async fn the_terminal_is_given_back_however_it_ends() {
+async fn the_terminal_is_restored_on_every_exit() {
     let db = TestDatabase::new(Era::C).await;
     let mut terminal = live(&db);
     terminal.expect("waiting");
@@ -150,7 +150,7 @@ async fn a_small_terminal_shows_what_is_chosen() {
     terminal.resize(1, 1);
     terminal.send("j");
     terminal.resize(24, 80);
-    // Drawn by the clock or for the new size; twice, it has heard of that.
+    // The first redraw may come from the timer. By the second, the resize has been noticed.
     terminal.expect("DEAD LETTERS BY REASON");
     terminal.expect("DEAD LETTERS BY REASON");
     terminal.send("q");
@@ -160,7 +160,7 @@ async fn a_small_terminal_shows_what_is_chosen() {
 }
 
 #[tokio::test]
-async fn a_server_that_goes_away_is_told_on_the_screen() {
+async fn a_server_that_goes_away_is_reported_on_the_screen() {
     let db = TestDatabase::on_private_server(Era::C).await;
     let mut terminal = live(&db);
     terminal.expect("waiting");

@@ -16,7 +16,7 @@ const MAY_KNOW: [(&str, &[&str]); 16] = [
     ("globals", &["domain", "settings", "view"]),
     ("flags", &["domain", "input", "settings", "ui"]),
     ("context", &["domain", "globals", "settings", "store", "ui", "view"]),
-    ("changes", &["context", "domain", "flags", "settings", "store", "ui", "view"]),
+    ("changes", &["context", "domain", "flags", "input", "settings", "store", "ui", "view"]),
     ("demo", &["domain", "settings", "store"]),
     (
         "commands",

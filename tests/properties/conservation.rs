@@ -19,7 +19,6 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::{Step as Turn, Worker};
 
-/// How many messages a run has, and how many streams.
 const MESSAGES: usize = 6;
 const STREAMS: usize = 2;
 /// One more message: an occurrence of a schedule that must run at most once, with a stream of its own.
@@ -29,7 +28,6 @@ const OCCURRENCE: usize = MESSAGES;
 const RUNS: u32 = 4;
 const STEPS: usize = 14;
 
-/// One step of a run.
 #[derive(Clone, Debug)]
 enum Step {
     /// An operator's command on one message, as a dry run or for good.
@@ -192,7 +190,7 @@ async fn every_message_is_in_one_place(db: TestDatabase) {
     }
 }
 
-/// Steps that random runs rarely come upon: each brings a failed occurrence nearer to a second run.
+/// Covers sequences that random runs rarely hit. Each step moves a failed occurrence closer to a second run.
 async fn no_decision_about_a_dead_letter_runs_an_occurrence_twice(db: TestDatabase) {
     let worker = |fate| Step::Worker { table: WorkTable::Outbox, fate };
     for verb in [Verb::HoldUntilDeploy, Verb::Unhold, Verb::RetryByService] {
@@ -293,8 +291,8 @@ async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, 
     assert_eq!(settled, 0, "an operation is not settled: {context}");
 }
 
-/// Runs a command on a stream, and kills it after so many milliseconds. Each part that it had not done by then is done
-/// whole or not at all. Where a plan was kept, the plan is continued.
+/// Runs a command on a stream and kills it after `killed_after` milliseconds. Each chunk must be atomic. A stored plan
+/// is then resumed.
 async fn select(db: &TestDatabase, verb: Verb, stream: Uuid, chunk: u32, killed_after: Option<u64>) {
     let (words, flags) = verb.words();
     let selection =
@@ -307,7 +305,7 @@ async fn select(db: &TestDatabase, verb: Verb, stream: Uuid, chunk: u32, killed_
         running.signal(Signal::SIGKILL);
     }
     let output = running.wait();
-    // The server notices in its own time that nobody is there any more.
+    // The server takes a while to notice that the client is gone.
     db.until("SELECT count(*) = 0 FROM pg_stat_activity WHERE datname = current_database() AND application_name LIKE 'whizbang%'")
         .await;
     let context = format!("{verb:?} {stream}: exit {} {}{}", output.status, output.stdout, output.stderr);

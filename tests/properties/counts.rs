@@ -5,7 +5,7 @@ use proptest::sample::{select, subsequence};
 use proptest::strategy::ValueTree;
 use proptest::test_runner::TestRunner;
 use serde_json::Value;
-use whizbang::testing::recovery_policy::{PolicyStep, next_step};
+use whizbang::testing::{PolicyStep, next_step};
 
 use crate::on_eras;
 use crate::support::command::Whizbang;

@@ -21,7 +21,7 @@ use crate::support::row::Row;
 use crate::support::worker::Worker;
 
 const LENGTH: Duration = Duration::from_secs(4);
-/// Runs of each operator at the least, on a machine that is busy with something else.
+/// Minimum runs per operator, even on a busy machine.
 const RUNS: usize = 10;
 /// Few, so that everybody works on the same ones. Half of them are dead letters at the beginning.
 const MESSAGES: usize = 24;
@@ -136,7 +136,7 @@ async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> 
     done
 }
 
-/// What a run reported that was not killed: its operation, and how many items it has done.
+/// The operation id and number of done items from a run that was not killed.
 type Report = (Uuid, i64);
 
 /// Runs an operator until the end.
@@ -239,7 +239,6 @@ async fn the_record_is_what_happened(db: &TestDatabase, reports: &[Report]) {
     }
 }
 
-/// Chance.
 struct Dice(TestRunner);
 
 impl Dice {

@@ -1,4 +1,4 @@
-//! Operations that are about no messages: proposed, approved by a second person, and done.
+//! Operations without messages: proposed, approved by a second person, and done.
 
 use std::time::Duration;
 
@@ -6,9 +6,9 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 use whizbang::Env;
 use whizbang::error::{ExitStatus, Result};
-use whizbang::testing::approvals::Decision;
-use whizbang::testing::bulk::By;
-use whizbang::testing::change::{Action, Actor, ItemResult, Outcome};
+use whizbang::testing::Attribution;
+use whizbang::testing::Decision;
+use whizbang::testing::{Action, Actor, ItemResult, Outcome};
 use whizbang::testing::{AuditedTx, Limits, Request, Scope, Store};
 use whizbang::testing::{SettingsFlags, resolve};
 
@@ -43,8 +43,8 @@ fn request() -> Request {
     }
 }
 
-fn by() -> By {
-    By { record: json!({"actor": "ann", "reason": "r"}) }
+fn by() -> Attribution {
+    Attribution { record: json!({"actor": "ann", "reason": "r"}) }
 }
 
 async fn done(_: &mut AuditedTx<'_>) -> Result<Vec<Outcome>> {
@@ -59,7 +59,7 @@ async fn done(_: &mut AuditedTx<'_>) -> Result<Vec<Outcome>> {
     }])
 }
 
-/// A database in which that needs a second person, the store of the first one, and that of the second.
+/// A database that requires a second person, and a store for each of the two.
 async fn two() -> (TestDatabase, Store, Store) {
     let db = TestDatabase::new(Era::C).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('note', 0)").await;
@@ -86,7 +86,7 @@ async fn a_proposed_operation_is_done_once_when_it_is_approved() {
 }
 
 #[tokio::test]
-async fn an_approval_is_used_once_for_an_effect_outside_and_may_run_out_meanwhile() {
+async fn an_approval_for_an_external_effect_is_single_use_and_can_expire() {
     let (db, mut first, mut second) = two().await;
     let request = request();
     let plan = first.propose(&request).await.unwrap();
@@ -95,7 +95,7 @@ async fn an_approval_is_used_once_for_an_effect_outside_and_may_run_out_meanwhil
     second.decide(&request, &by(), &plan.digest, Decision::Approved).await.unwrap();
     begin(&mut first).await.unwrap();
     assert_eq!(begin(&mut first).await.unwrap_err().status(), ExitStatus::Declined);
-    // Whoever wants it done once more has to ask once more.
+    // Doing it again needs a new approval.
     second.decide(&request, &by(), &plan.digest, Decision::Approved).await.unwrap();
     begin(&mut first).await.unwrap();
     db.execute("UPDATE whizbang_operator.approvals SET expires_at = now() - interval '1 second'").await;
@@ -103,7 +103,7 @@ async fn an_approval_is_used_once_for_an_effect_outside_and_may_run_out_meanwhil
 }
 
 #[tokio::test]
-async fn broken_glass_and_no_need_let_it_go_on_as_well() {
+async fn an_operation_proceeds_with_broken_glass_or_if_no_approval_is_needed() {
     let (db, mut first, _) = two().await;
     for needed in [true, false] {
         let request = request();

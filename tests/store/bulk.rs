@@ -33,7 +33,7 @@ async fn a_digest_is_of_the_whole_item(db: TestDatabase) {
                 unnest(ARRAY[NULL, 0, -7]) AS chunk"#,
     )
     .await;
-    // As migration 2 says it. Whoever wrote a record with it has to find it true with what came after.
+    // The digest as migration 2 defines it. Records written then must still verify after later migrations.
     let alike: i64 = db
         .scalar(
             "SELECT count(*) FROM unnest(ARRAY[NULL, 0, -7]) AS chunk (number)
@@ -47,9 +47,9 @@ async fn a_digest_is_of_the_whole_item(db: TestDatabase) {
     assert_eq!(alike, 3);
 }
 
-/// On a server of its own, for all that work on one are counted.
+/// Uses a private server, because all active sessions on a server are counted.
 #[tokio::test]
-async fn who_works_is_told_from_who_is_only_connected() {
+async fn active_sessions_are_distinguished_from_idle_ones() {
     let folder = tempfile::tempdir().unwrap();
     let spec = ServerSpec {
         folder: folder.path().to_path_buf(),

@@ -41,16 +41,18 @@ fn statements() -> Vec<(String, String)> {
 }
 
 /// A statement as it is sent, with the table that its marks stand for.
-struct Sent {
+struct SentStatement {
     name: String,
     text: String,
     table: Option<String>,
 }
 
-/// The statements as they are sent: a file that says `with:` follows each of the files that it names, and one that says
-/// `also with:` is sent alone as well; `around:` is what it stands in, and `then:` is what follows it, on the table that is named, or
-/// on each that the statement is for. What others name is no statement of its own.
-fn sent() -> Vec<Sent> {
+/// Assembles the statements as the program sends them.
+///
+/// `with:` puts a file after each file that it names; `also with:` sends it alone too. `around:` names its wrapper.
+/// `then:` names what follows it, on the named table or on each of the statement's tables. A file that others name is
+/// not a statement by itself.
+fn sent() -> Vec<SentStatement> {
     let files: BTreeMap<String, String> = statements().into_iter().collect();
     let named = |text| {
         let parts = ["-- with:", "-- also with:", "-- around:", "-- then:"].map(|label| header(text, label));
@@ -66,31 +68,36 @@ fn sent() -> Vec<Sent> {
 }
 
 /// A statement for each of the tables that it is for.
-fn on_tables(files: &BTreeMap<String, String>, (name, text): (String, String)) -> Vec<Sent> {
+fn on_tables(files: &BTreeMap<String, String>, (name, text): (String, String)) -> Vec<SentStatement> {
     let then = header(&text, "-- then:");
     let mut sent = Vec::new();
     for next in &then {
         let (next, on) = next.split_once(" on ").map_or((*next, None), |(next, on)| (next, Some(on)));
         let tables = header(&files[next], "-- tables:");
-        sent.extend(tables.into_iter().filter(|table| on.is_none_or(|on| on == *table)).map(|table| Sent {
-            name: format!("{name} then {next} on {table}"),
-            text: format!("{}{text}{}", needs(&[&text, &files[next]]), files[next]),
-            table: Some(table.to_owned()),
+        sent.extend(tables.into_iter().filter(|table| on.is_none_or(|on| on == *table)).map(|table| {
+            SentStatement {
+                name: format!("{name} then {next} on {table}"),
+                text: format!("{}{text}{}", needs(&[&text, &files[next]]), files[next]),
+                table: Some(table.to_owned()),
+            }
         }));
     }
     let tables = header(&text, "-- tables:");
     if then.is_empty() && tables.is_empty() {
-        sent.push(Sent { name: name.clone(), text: text.clone(), table: None });
+        sent.push(SentStatement { name: name.clone(), text: text.clone(), table: None });
     } else if then.is_empty() {
-        let on =
-            |table: &&str| Sent { name: name.clone(), text: text.clone(), table: Some((*table).to_owned()) };
+        let on = |table: &&str| SentStatement {
+            name: name.clone(),
+            text: text.clone(),
+            table: Some((*table).to_owned()),
+        };
         sent.extend(tables.iter().map(on));
     }
     sent
 }
 
-/// A file behind each of those that it follows, which may follow others. It has their needs as well, but for what one of
-/// them stands in for, because the schema lacks it.
+/// Combines a file with each of its prefixes, recursively. It inherits their needs, except those that a prefix
+/// substitutes because the schema lacks them.
 fn forms(files: &BTreeMap<String, String>, name: &str) -> Vec<(String, String)> {
     let text = &files[name];
     let (with, also) = (header(text, "-- with:"), header(text, "-- also with:"));
@@ -123,7 +130,7 @@ fn needs(texts: &[&str]) -> String {
     format!("-- needs: {}\n", needs.join(", "))
 }
 
-/// Whether a name, perhaps with a `*`, is that of the file.
+/// Whether `name`, which may contain a `*`, matches the file.
 fn names(name: &str, file: &str) -> bool {
     match name.split_once('*') {
         Some((begin, end)) => file.starts_with(begin) && file.ends_with(end),
@@ -131,7 +138,7 @@ fn names(name: &str, file: &str) -> bool {
     }
 }
 
-/// A file that is sent as a whole may have several; a function's body stays one.
+/// Splits a file into statements, keeping function bodies intact.
 fn single_statements(text: &str) -> Vec<String> {
     if text.contains("$$") {
         return vec![text.to_owned()];
@@ -165,7 +172,7 @@ async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
 }
 
 /// The statement with its marks filled as the program does it where all columns of the table are written.
-fn written(statement: &Sent, has: &BTreeSet<String>) -> String {
+fn written(statement: &SentStatement, has: &BTreeSet<String>) -> String {
     let Some(table) = &statement.table else { return statement.text.clone() };
     let columns = |table: &str| -> Vec<String> {
         let columns = has.iter().filter_map(|name| name.strip_prefix(&format!("{table}.")));
@@ -239,12 +246,13 @@ async fn every_statement_prepares_on_every_era_that_has_what_it_needs() {
                 }
             }
         }
-        // Of two places of the dead letters only one test database has both.
+        // Dead letters can live in two schemas, and only one test database has both.
         if era == Era::C {
             db.execute(&format!("CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)")).await;
-            let of_public =
-                |statement: &&Sent| header(&statement.text, "-- needs:").contains(&"public.wh_dead_letters");
-            for Sent { name, text, .. } in statements.iter().filter(of_public) {
+            let of_public = |statement: &&SentStatement| {
+                header(&statement.text, "-- needs:").contains(&"public.wh_dead_letters")
+            };
+            for SentStatement { name, text, .. } in statements.iter().filter(of_public) {
                 *prepared.entry(name).or_default() += 1;
                 connection
                     .prepare(AssertSqlSafe(text.as_str()).into_sql_str())
@@ -264,12 +272,13 @@ async fn every_statement_prepares_on_every_era_that_has_what_it_needs() {
 
 /// FOR UPDATE on a shape locks nothing, and PostgreSQL says nothing about it.
 #[test]
-fn what_locks_names_the_real_tables() {
-    let locks =
-        |statement: &Sent| ["FOR UPDATE", "FOR SHARE"].iter().any(|lock| statement.text.contains(lock));
-    let locking: Vec<Sent> = sent().into_iter().filter(locks).collect();
+fn locking_statements_name_the_real_tables() {
+    let locks = |statement: &SentStatement| {
+        ["FOR UPDATE", "FOR SHARE"].iter().any(|lock| statement.text.contains(lock))
+    };
+    let locking: Vec<SentStatement> = sent().into_iter().filter(locks).collect();
     assert!(locking.len() > 5);
-    for Sent { name, text, .. } in locking {
+    for SentStatement { name, text, .. } in locking {
         assert!(
             !["inbox_rows", "inbox_states", "work"]
                 .iter()
@@ -294,7 +303,7 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
         } else {
             "service/writes/rows/lock.sql"
         };
-        let is_it = |lock: &Sent| lock.name == file && lock.table.as_deref() == Some(tables[0]);
+        let is_it = |lock: &SentStatement| lock.name == file && lock.table.as_deref() == Some(tables[0]);
         let lock = written(&sent().into_iter().find(is_it).unwrap(), &has);
         let mut holder = db.connect().await;
         holder.execute("BEGIN").await.unwrap();
@@ -326,7 +335,7 @@ struct Column {
 const SINCE_E_PLUS: [&str; 4] =
     ["arrival_position", "derivation_scheme", "emission_position", "sequence_hold_until"];
 
-/// An argument that functions have since then.
+/// An argument that functions gained in era E+.
 const OWNERS_OF_E_PLUS: &str = ", p_partition_owners smallint[] DEFAULT NULL::smallint[]";
 
 /// What the real schema had. Era E is E+ without what came last.

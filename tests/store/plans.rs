@@ -1,4 +1,4 @@
-//! Which index serves what an on-call person waits for: the best plan on the eras' own indexes.
+//! Checks that the queries used on call get the best plan from each era's own indexes.
 
 use std::fs;
 use std::path::Path;
@@ -18,7 +18,7 @@ on_every_era!(
     dead_letters_come_by_their_primary_key_either_way,
     failed_rows_are_counted_by_the_index_of_failed_rows,
     the_heads_of_outbox_streams_come_by_index,
-    a_chunk_of_a_replay_or_its_undo_reads_no_table_through,
+    replay_and_undo_chunks_scan_no_whole_table,
 );
 
 /// Many outbox and inbox rows, of which one in a hundred failed often.
@@ -70,8 +70,8 @@ fn first_page() -> PgArguments {
     arguments
 }
 
-/// The parameters of a filter, which asks for `least` attempts and else for nothing. The last but
-/// one is whether work rows must have failed, or the generations of dead letters; the last is what the program judged.
+/// Parameters of a filter that only asks for `least` attempts. The second to last is "must have failed" for work rows,
+/// or the generations for dead letters. The last holds the program's verdicts.
 fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     let mut arguments = PgArguments::default();
     arguments.add(None::<Vec<i32>>).unwrap();
@@ -133,7 +133,7 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
         }
         let plan = plan(&db, &sql, arguments).await;
         assert!(plan.contains(index), "{newest:?}: {plan}");
-        // What the order leaves out is no sort, so that the one on attempts comes from the index where it can.
+        // Unused sort keys must drop out, so that the index can provide the order by attempts.
         let sorted = plan.lines().find(|line| line.contains("Sort Key")).unwrap_or_default();
         assert_eq!(sorted.contains("attempts"), newest.is_none(), "{newest:?}: {plan}");
         assert!(!sorted.contains("CASE"), "{newest:?}: {plan}");
@@ -214,7 +214,7 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
     arguments.add(false).unwrap();
     let plan = plan(&db, sql, arguments).await;
     assert!(!plan.contains("Seq Scan on wh_outbox"), "{plan}");
-    // Once, whatever is told from them.
+    // The rows are read once, however many results derive from them.
     assert_eq!(
         plan.matches("on idx_outbox_scheduled_for").count()
             + plan.matches("using idx_outbox_scheduled_for").count(),
@@ -223,8 +223,7 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
     );
 }
 
-/// What a chunk asks costs the same however much is stored and was done before, also where no statistics tell of it yet.
-/// A statement that goes by which messages the ids name.
+/// Builds a statement over the messages that the ids name.
 macro_rules! replayed {
     ($file:literal) => {
         concat!(
@@ -234,7 +233,8 @@ macro_rules! replayed {
     };
 }
 
-async fn a_chunk_of_a_replay_or_its_undo_reads_no_table_through(db: TestDatabase) {
+/// A chunk's queries must cost the same however much is stored or already done, even with stale statistics.
+async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     fill(&db).await;
     let home = db.era().dead_letter_schema();
     db.execute(&format!(
@@ -263,7 +263,7 @@ async fn a_chunk_of_a_replay_or_its_undo_reads_no_table_through(db: TestDatabase
             "SELECT array_agg(dead_letter_id) FROM (SELECT * FROM {home}.wh_dead_letters LIMIT 500) AS d"
         ))
         .await;
-    // Few, for the tables of this test are so small that it pays to read them through for many.
+    // Use few ids: these tables are so small that a full scan would win for many.
     let with_ids = || {
         let mut arguments = PgArguments::default();
         arguments.add(ids[..50].to_vec()).unwrap();

@@ -1,4 +1,4 @@
-//! What the test databases do, one given case each (facts §11): where they differ from era to era, each says its own.
+//! How the test databases behave, one scenario per test (facts §11), including the differences between eras.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -11,11 +11,11 @@ use crate::support::worker::Worker;
 use crate::{on_era_e, on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
-    a_row_that_waits_for_later_keeps_back_its_stream,
-    rows_of_one_time_do_not_keep_each_other_back,
-    nothing_keeps_back_an_inbox_row,
-    an_item_that_waits_for_later_keeps_back_its_projection_alone,
-    a_finished_item_that_is_scheduled_keeps_back_the_next,
+    a_row_that_waits_for_later_blocks_its_stream,
+    rows_with_equal_times_do_not_block_each_other,
+    nothing_blocks_an_inbox_row,
+    an_item_that_waits_for_later_blocks_its_projection_alone,
+    a_finished_item_that_is_scheduled_blocks_the_next,
     the_first_failure_waits_a_minute,
     a_dead_letter_is_due_at_once_and_comes_back,
     a_message_that_is_back_already_is_not_put_in_again,
@@ -46,7 +46,6 @@ on_era_e!(
 );
 on_eras!([era_e_plus EPlus] a_recovered_message_can_be_given_its_place, a_row_without_position_comes_last);
 
-/// What is claimed where all rows wait.
 const NOTHING: [usize; 0] = [];
 
 /// A service whose only live instance claims, with rows of one stream.
@@ -148,7 +147,7 @@ impl Scene {
     }
 }
 
-async fn a_row_that_waits_for_later_keeps_back_its_stream(db: TestDatabase) {
+async fn a_row_that_waits_for_later_blocks_its_stream(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene.add(scene.next(WorkTable::Outbox).scheduled_in("1h")).await;
     scene.add(scene.next(WorkTable::Outbox)).await;
@@ -158,7 +157,7 @@ async fn a_row_that_waits_for_later_keeps_back_its_stream(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Outbox).await, [2, 3]);
 }
 
-async fn rows_of_one_time_do_not_keep_each_other_back(db: TestDatabase) {
+async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let at = time("-5m");
     scene.add(scene.next(WorkTable::Outbox).at(&at).parked()).await;
@@ -167,7 +166,7 @@ async fn rows_of_one_time_do_not_keep_each_other_back(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Outbox).await, [2, 3]);
 }
 
-async fn nothing_keeps_back_an_inbox_row(db: TestDatabase) {
+async fn nothing_blocks_an_inbox_row(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene.add(scene.next(WorkTable::Inbox).parked()).await;
     scene.add(scene.next(WorkTable::Inbox)).await;
@@ -175,7 +174,7 @@ async fn nothing_keeps_back_an_inbox_row(db: TestDatabase) {
     assert_eq!(scene.claim(WorkTable::Inbox).await, [2, 3]);
 }
 
-async fn an_item_that_waits_for_later_keeps_back_its_projection_alone(db: TestDatabase) {
+async fn an_item_that_waits_for_later_blocks_its_projection_alone(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     let second = Uuid::now_v7();
     let item = |scene: &Scene, name: &str| scene.next(WorkTable::Perspective).perspective(name);
@@ -185,7 +184,7 @@ async fn an_item_that_waits_for_later_keeps_back_its_projection_alone(db: TestDa
     assert_eq!(scene.claim(WorkTable::Perspective).await, [3]);
 }
 
-async fn a_finished_item_that_is_scheduled_keeps_back_the_next(db: TestDatabase) {
+async fn a_finished_item_that_is_scheduled_blocks_the_next(db: TestDatabase) {
     let mut scene = Scene::new(db).await;
     scene.add(scene.next(WorkTable::Perspective).processed("-1m").scheduled_in("1h")).await;
     scene.add(scene.next(WorkTable::Perspective)).await;
@@ -306,7 +305,7 @@ async fn a_message_that_is_dead_lettered_again_has_two_dead_letters(db: TestData
     let new = scene.dead_letter(WorkTable::Outbox, 1).await;
     assert_eq!(scene.state(old).await, if scene.era() >= Era::E { (2, 2) } else { (3, 0) });
     assert_eq!(scene.state(new).await, (0, 0));
-    // C and D count the recovery that led to nothing; B begins anew, and so does E, for it was never settled.
+    // Eras C and D count the failed recovery. B starts over, and so does E, because it was never settled.
     let counted = matches!(scene.era(), Era::C | Era::D);
     let attempts: i32 = scene
         .db

@@ -18,7 +18,6 @@ use whizbang::error::Result;
 use whizbang::testing::packages::{self, Installation, Package};
 use whizbang::testing::server::{Binaries, Listen, Server, ServerSpec};
 
-/// A server that tests use.
 pub struct Cluster {
     key: String,
     lock: PathBuf,
@@ -65,7 +64,7 @@ impl Cluster {
         let _turn = locked(&lock);
         let heartbeat = folder.join("heartbeat");
         if folder.is_dir() {
-            // Before the look for a running server: from now on the watchdog keeps it.
+            // Touch the heartbeat before looking for a running server, so that the watchdog does not stop it.
             File::create(&heartbeat).unwrap();
         }
         let server = Server::attach(&folder).unwrap().unwrap_or_else(|| start(&folder, &heartbeat));
@@ -84,27 +83,25 @@ impl Cluster {
 
     /// Says that the server is in use.
     pub fn touch(&self) {
-        // The server works without; at worst the watchdog ends it under a test of more than ten minutes.
+        // Best effort: at worst, the watchdog stops the server during a test of over ten minutes.
         let _ = File::create(&self.heartbeat);
     }
 
-    /// URL of a database: of our own server over its Unix socket.
+    /// The URL of a database. Our own server is reached over its Unix socket.
     pub fn url(&self, database: &str) -> String {
         self.ask(|server| server.url(database)).unwrap_or_else(|url| with_database(url, database))
     }
 
-    /// URL of a database over TCP.
     pub fn tcp_url(&self, database: &str) -> String {
         self.ask(|server| server.tcp_url(database).unwrap())
             .unwrap_or_else(|url| with_database(url, database))
     }
 
-    /// Path of psql.
     pub fn psql(&self) -> PathBuf {
         self.ask(Server::psql).unwrap_or_else(|_| PathBuf::from("psql"))
     }
 
-    /// Socket folder and port of our own server; nothing for a given one.
+    /// Socket folder and port of our own server, or `None` for an external one.
     pub fn address(&self) -> Option<(PathBuf, u16)> {
         self.ask(|server| (server.socket_dir().to_path_buf(), server.port())).ok()
     }
@@ -134,8 +131,8 @@ impl Cluster {
     }
 }
 
-/// Sees to it that PostgreSQL's server programs are there, and PgBouncer with them. Without, hardly a test can run: the first that
-/// needs them says what to do and ends all, rather than each saying the same.
+/// Ensures that PostgreSQL and PgBouncer are installed. Almost every test needs them, so the first to miss them prints
+/// the fix and ends the run.
 #[expect(clippy::exit, reason = "a panic would end one test, and the next would say the same")]
 pub fn need_programs() {
     static SEEN_TO: OnceLock<()> = OnceLock::new();
@@ -143,20 +140,20 @@ pub fn need_programs() {
         let mut packages = vec![Package::Server];
         packages.extend(super::pooler::program().is_none().then_some(Package::Pooler));
         if let Err(error) = installed(&packages, Binaries::look) {
-            // Written past what the harness captures.
+            // Bypass the harness's output capture.
             let _ = writeln!(std::io::stderr(), "\n{error}; {}", error.hints().join("; "));
             std::process::exit(1);
         }
     });
 }
 
-/// What `look` finds, after these packages were installed if that is needed and allowed. One process at a time does it.
+/// Returns what `look` finds, installing `packages` first if needed and allowed. Only one process installs at a time.
 pub fn installed<T>(packages: &[Package], look: impl Fn() -> Result<Option<T>>) -> Result<T> {
     let _turn = locked(&base_folder().join("whizbang-tests-packages.lock"));
     packages::ensure(packages, look, agree)
 }
 
-/// Tests install only what was allowed beforehand, for there may be nobody to ask.
+/// Installation must be allowed in advance, because tests may run unattended.
 fn agree(installation: &Installation) -> Result<bool> {
     let allowed = packages::allowed_beforehand();
     if allowed {
@@ -173,13 +170,13 @@ struct Private {
 
 impl Drop for Private {
     fn drop(&mut self) {
-        // Before its folder goes. A test that failed inside may have poisoned the lock; the server ends all the same.
+        // Stop the server before its folder is removed, even if a failed test poisoned the lock.
         let server = self.server.get_mut().unwrap_or_else(std::sync::PoisonError::into_inner);
         let _ = server.stop(Duration::from_secs(5));
     }
 }
 
-/// Memory where Linux has plenty: copying a database is many times as fast there. `TMPDIR` overrides.
+/// Prefers memory if Linux has plenty, because copying a database is much faster there. `TMPDIR` overrides this.
 #[cfg(target_os = "linux")]
 fn base_folder() -> PathBuf {
     const PLENTY: u64 = 4 << 30;

@@ -1,4 +1,4 @@
-//! The program as a process of its own, in an environment where nothing of this machine shows.
+//! Runs the program as a subprocess, isolated from this machine's environment.
 
 use std::ffi::OsString;
 use std::io::{Read, Write};
@@ -42,7 +42,6 @@ impl Whizbang {
         program
     }
 
-    /// With no database named anywhere.
     pub fn without_database() -> Self {
         limit::set();
         let home = tempfile::tempdir().unwrap();
@@ -62,7 +61,6 @@ impl Whizbang {
             .env("LANG", "C.UTF-8")
     }
 
-    /// Adds arguments.
     pub fn args<I: IntoIterator<Item: Into<OsString>>>(mut self, args: I) -> Self {
         self.args.extend(args.into_iter().map(Into::into));
         self
@@ -74,18 +72,17 @@ impl Whizbang {
         self
     }
 
-    /// Takes a variable away.
     pub fn without_env(mut self, name: &str) -> Self {
         self.env.retain(|(known, _)| known != name);
         self
     }
 
-    /// The clock, RFC 3339.
+    /// Sets the program's clock (RFC 3339).
     pub fn now(self, time: &str) -> Self {
         self.env("WHIZBANG_NOW", time)
     }
 
-    /// Has another program start it, with these words before it: `nohup`.
+    /// Starts the program through a wrapper such as `nohup`.
     pub fn through<const N: usize>(mut self, words: [&str; N]) -> Self {
         self.through = words.map(OsString::from).into();
         self
@@ -105,12 +102,10 @@ impl Whizbang {
         self
     }
 
-    /// The home folder.
     pub fn home(&self) -> &Path {
         self.home.path()
     }
 
-    /// Runs it to its end.
     pub fn run(&self) -> Output {
         self.spawn().wait()
     }
@@ -176,14 +171,11 @@ impl Whizbang {
     }
 }
 
-/// What a run gave.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Output {
-    /// Exit code; minus the signal's number where a signal ended it.
+    /// The exit code, or the negated signal number if the process was killed.
     pub status: i32,
-    /// Standard output.
     pub stdout: String,
-    /// Standard error.
     pub stderr: String,
 }
 
@@ -193,7 +185,7 @@ impl Output {
         serde_json::from_str(&self.stdout).unwrap_or_else(|error| panic!("{error} in {self:#?}"))
     }
 
-    /// The words of the command that is printed to take a change back, as they are pasted, but for the reason.
+    /// The words of the printed undo command, without the reason.
     #[track_caller]
     pub fn way_back(&self) -> Vec<&str> {
         let line = self.stderr.lines().find_map(|line| line.strip_prefix("take back: whizbang "));
@@ -201,7 +193,7 @@ impl Output {
         line.strip_suffix(" --reason '..'").expect("a reason to be filled in").split(' ').collect()
     }
 
-    /// Fails the test with all output where the exit code is another.
+    /// Asserts the exit code, showing all output on failure.
     #[track_caller]
     pub fn expect_status(self, status: i32) -> Self {
         assert_eq!(self.status, status, "\n--- stdout\n{}\n--- stderr\n{}", self.stdout, self.stderr);
@@ -222,12 +214,10 @@ impl Running {
         kill(Pid::from_raw(i32::try_from(self.child.id()).unwrap()), signal).unwrap();
     }
 
-    /// Whether it still runs.
     pub fn is_running(&mut self) -> bool {
         self.child.try_wait().unwrap().is_none()
     }
 
-    /// Waits for its end.
     pub fn wait(mut self) -> Output {
         let end = Instant::now() + LIMIT;
         while self.is_running() {

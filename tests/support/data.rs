@@ -6,21 +6,18 @@ use uuid::Uuid;
 use super::era::Era;
 use super::row::{Row, time};
 
-/// The type that rows have where a test does not say.
+/// The default message type of test rows.
 pub const MESSAGE_TYPE: &str = "Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts";
-/// The build that dead letters have where a test does not say.
+/// The default generation of dead letters.
 pub const GENERATION: &str = "1.4.2+8f3c1d0";
-/// The projection that rows have where a test does not say.
+/// The default projection of test rows.
 pub const PERSPECTIVE: &str = "OrderSummary";
 
-/// A table of work rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WorkTable {
-    /// wh_outbox.
     Outbox,
     /// wh_inbox, in era D with wh_inbox_state.
     Inbox,
-    /// wh_perspective_events.
     Perspective,
 }
 
@@ -174,19 +171,19 @@ impl Row {
 pub struct DeadLetter;
 
 impl DeadLetter {
-    /// Of an outbox row.
     pub fn outbox() -> Row {
         Self::of("wh_outbox", json!({"event_data": body(), "metadata": {"hops": 1}}))
             .message_type(MESSAGE_TYPE)
             .destination("orders")
     }
 
-    /// Of an outbox row without a stream: every era puts it back, and no other row stands against that.
+    /// An outbox dead letter without a stream. Every era can replay it, and no other row interferes.
     pub fn alone() -> Row {
         Self::outbox().stream(Uuid::nil())
     }
 
-    /// Of an outbox row, as era E saves it. One of [`DeadLetter::outbox`] is from before the upgrade there.
+    /// An outbox dead letter as era E saves it. In that era, [`DeadLetter::outbox`] stands for one from before the
+    /// upgrade.
     pub fn outbox_of_e() -> Row {
         let envelope = json!({
             "event_data": body(), "metadata": {"hops": 1}, "envelope_type": "MessageEnvelope", "is_event": true,
@@ -195,13 +192,11 @@ impl DeadLetter {
         Self::of("wh_outbox", envelope).message_type(MESSAGE_TYPE).destination("orders")
     }
 
-    /// Of an inbox row.
     pub fn inbox() -> Row {
         Self::of("wh_inbox", json!({"event_data": body(), "metadata": {"hops": 1}}))
             .message_type(MESSAGE_TYPE)
     }
 
-    /// Of a projection row.
     pub fn perspective() -> Row {
         Self::of("wh_perspective_events", json!({}))
             .message_type("perspective_event")
@@ -227,18 +222,18 @@ impl DeadLetter {
     }
 }
 
-/// A message in its envelope, whose hop tells whose it is (facts §3.6).
+/// A message in its envelope, with a hop that names the tenant (facts §3.6).
 fn body() -> Value {
     let hop = json!({"ts": "2026-11-30T10:00:00Z", "to": "orders", "sc": {"v": {"Sc": scope()}}});
     json!({"id": "0193822c-8c00-7d9e-b2ce-f82e38f81d1b", "p": payload(), "h": [hop]})
 }
 
-/// Whose it is: tenant and user.
+/// Tenant and user.
 fn scope() -> Value {
     json!({"t": "acme", "u": "u-7001"})
 }
 
-/// What it says, which is all that the event store keeps of it.
+/// The only part of a message that the event store keeps.
 fn payload() -> Value {
     json!({"orderId": "4711", "total": 12.50})
 }

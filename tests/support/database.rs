@@ -23,13 +23,13 @@ pub const SCHEMA: &str = "orders_svc";
 /// Undoes what a session has set.
 const AS_NEW: &str = "RESET ROLE; RESET ALL; SET search_path = orders_svc, public";
 
-/// A fresh database. A test may restart or cut what it likes: methods whose connection has gone open another.
+/// A fresh database. Its methods reconnect, so a test may restart the server or cut connections.
 pub struct TestDatabase {
     name: String,
     era: Era,
     cluster: Arc<Cluster>,
     roles: Mutex<Vec<String>>,
-    /// The connection of the method before, with the runtime that it belongs to. Opening one costs more than most questions.
+    /// A cached connection and its runtime. Connecting costs more than most queries.
     idle: Mutex<Option<(runtime::Id, PgConnection)>>,
 }
 
@@ -50,7 +50,7 @@ impl TestDatabase {
         Self::create(cluster, maintenance, era, &template).await
     }
 
-    /// What version 0.1.0 kept: a service in the schema `orders`, what was done to it, and the record of that.
+    /// A database as version 0.1.0 left it: a service in the schema `orders`, and the record of changes to it.
     pub async fn released() -> Self {
         let cluster = Cluster::shared();
         let mut maintenance = connect(&cluster.url("postgres")).await;
@@ -69,7 +69,7 @@ impl TestDatabase {
         limit::set();
         cluster.touch();
         let name = format!("test_{}", Uuid::now_v7().simple());
-        // Nothing is synced, so files are copied sooner than pages are logged. Before version 15 there is no other way.
+        // Without syncing, copying files is faster than logging pages. Before version 15 it is the only strategy.
         let copied = maintenance.server_version_num().is_some_and(|version| version >= 150_000);
         let strategy = if copied { "STRATEGY file_copy" } else { "" };
         maintenance
@@ -79,17 +79,14 @@ impl TestDatabase {
         Self { name, era, cluster, roles: Mutex::default(), idle: Mutex::default() }
     }
 
-    /// The era of the schema.
     pub fn era(&self) -> Era {
         self.era
     }
 
-    /// Name of the database.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The server it is on.
     pub fn cluster(&self) -> &Cluster {
         &self.cluster
     }
@@ -99,12 +96,11 @@ impl TestDatabase {
         self.cluster.url(&self.name)
     }
 
-    /// URL over TCP.
     pub fn tcp_url(&self) -> String {
         self.cluster.tcp_url(&self.name)
     }
 
-    /// Creates a role without privileges, which goes with the database: its name, and a URL to log in as it.
+    /// Creates an unprivileged role that is dropped with the database. Returns its name and login URL.
     pub async fn create_role(&self) -> (String, String) {
         let role = format!("role_{}", Uuid::now_v7().simple());
         self.execute(&format!("CREATE ROLE {role} LOGIN PASSWORD '{role}'")).await;
@@ -127,7 +123,7 @@ impl TestDatabase {
         connection
     }
 
-    /// A connection as [`TestDatabase::connect`] gives one, for a method that puts it back with [`TestDatabase::put_back`].
+    /// Takes the cached connection or opens one. Return it with [`TestDatabase::put_back`].
     async fn take(&self) -> PgConnection {
         let idle = self.idle.lock().unwrap().take();
         if let Some((runtime, mut connection)) = idle
@@ -139,7 +135,7 @@ impl TestDatabase {
         self.connect().await
     }
 
-    /// Ends the idle connection: the server counts what a session did only now and then, and at its end.
+    /// Closes the idle connection, which makes the server flush that session's statistics.
     pub fn hang_up(&self) {
         self.idle.lock().unwrap().take();
     }
@@ -148,7 +144,6 @@ impl TestDatabase {
         *self.idle.lock().unwrap() = Some((Handle::current().id(), connection));
     }
 
-    /// Runs statements.
     pub async fn execute(&self, sql: &str) {
         let mut connection = self.take().await;
         connection
@@ -158,7 +153,6 @@ impl TestDatabase {
         self.put_back(connection);
     }
 
-    /// The one value of a query.
     pub async fn scalar<T>(&self, sql: &str) -> T
     where
         T: for<'row> sqlx::Decode<'row, Postgres> + sqlx::Type<Postgres> + Send + Unpin,
@@ -173,7 +167,7 @@ impl TestDatabase {
         value
     }
 
-    /// Waits until a query says yes.
+    /// Waits until a query returns true.
     pub async fn until(&self, sql: &str) {
         let end = Instant::now() + Duration::from_secs(20);
         while !self.scalar::<bool>(sql).await {
@@ -182,7 +176,7 @@ impl TestDatabase {
         }
     }
 
-    /// Inserts a row, and gives its key.
+    /// Inserts a row and returns its key.
     pub async fn insert(&self, row: Row) -> Uuid {
         let mut connection = self.take().await;
         let key = row.insert(&mut connection).await;
@@ -224,7 +218,7 @@ impl Drop for TestDatabase {
         let mut statements = vec![format!("DROP DATABASE IF EXISTS {} WITH (FORCE)", self.name)];
         let roles = self.roles.get_mut().unwrap_or_else(std::sync::PoisonError::into_inner);
         statements.extend(roles.iter().map(|role| format!("DROP ROLE {role}")));
-        // A test may run in a runtime of its own, where nothing can be waited for. Best effort: the server goes anyway.
+        // Use a thread, because the test's runtime cannot block. Best effort: the server is temporary anyway.
         let _ = std::thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
             runtime.block_on(async {

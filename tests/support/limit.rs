@@ -1,6 +1,6 @@
-//! A test that hangs names itself and ends its program, so that a run always ends.
+//! Names a hanging test and exits the test binary, so that a run always ends.
 //!
-//! `cargo test` has no such limit. Most waits have one of their own and fail their test alone; this is for all others.
+//! `cargo test` has no timeout. Most waits have their own and fail only their test; this catches the rest.
 
 use std::io::Write;
 use std::sync::{Mutex, Once, PoisonError};
@@ -55,7 +55,7 @@ fn watch() {
         thread::sleep(Duration::from_secs(10));
         let running = RUNNING.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(name) = overdue(&running, Instant::now()) {
-            // Written past the harness, which would keep it until the test ends.
+            // Bypass the harness, which would hold the output until the test ends.
             let _ = writeln!(std::io::stderr(), "\ntest {name} still runs after {LIMIT:?}: it hangs");
             std::process::abort();
         }

@@ -59,12 +59,10 @@ impl Pooler {
         pooler
     }
 
-    /// URL of the database through the pooler.
     pub fn url(&self) -> &str {
         &self.url
     }
 
-    /// What it logged.
     pub fn log(&self) -> String {
         std::fs::read_to_string(self.folder.path().join("pooler.log")).unwrap_or_default()
     }
@@ -78,7 +76,6 @@ impl Drop for Pooler {
     }
 }
 
-/// Where PgBouncer is.
 pub(super) fn program() -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path)

@@ -40,7 +40,6 @@ impl State {
 }
 
 impl Proxy {
-    /// In front of the server of `db`.
     pub fn new(db: &TestDatabase) -> Self {
         let mut url = Url::parse(&db.tcp_url()).unwrap();
         let target = (url.host_str().unwrap(), url.port().unwrap_or(5432));
@@ -60,7 +59,6 @@ impl Proxy {
         Self { state, url: url.into() }
     }
 
-    /// URL of the database through the proxy.
     pub fn url(&self) -> &str {
         &self.url
     }
@@ -70,7 +68,6 @@ impl Proxy {
         self.state().round_trips
     }
 
-    /// Connections so far.
     pub fn connections(&self) -> usize {
         self.state().connections
     }
@@ -118,9 +115,9 @@ impl Proxy {
 /// Length of a ReadyForQuery.
 const READY: usize = 6;
 
-/// What one connection is at. Shared by its two directions.
+/// The state of one connection, shared by both directions.
 #[derive(Default)]
-struct Talk {
+struct ConnectionState {
     startup: Startup,
     client_spoke: bool,
     answer_is_lost: bool,
@@ -161,7 +158,7 @@ fn serve(client: TcpStream, target: SocketAddr, state: &Arc<Mutex<State>>) {
     locked.connections += 1;
     locked.open.extend([client.try_clone().unwrap(), server.try_clone().unwrap()]);
     drop(locked);
-    let talk = Arc::new(Mutex::new(Talk::default()));
+    let talk = Arc::new(Mutex::new(ConnectionState::default()));
     let (client_too, server_too) = (client.try_clone().unwrap(), server.try_clone().unwrap());
     let (state_too, talk_too) = (Arc::clone(state), Arc::clone(&talk));
     thread::spawn(move || {

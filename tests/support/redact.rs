@@ -1,4 +1,4 @@
-//! Makes output comparable: what differs from run to run gets a name. A scanner by hand, no pattern language.
+//! Makes output comparable by replacing values that vary between runs with placeholders.
 
 /// Replaces ids (`[uuid-1]` numbered by first appearance), timestamps (`[time]`), milliseconds (`[duration]`) and
 /// the texts it was told of.
@@ -18,7 +18,6 @@ impl Redactor {
         self
     }
 
-    /// The text with all of that replaced.
     pub fn redact(&self, text: &str) -> String {
         let mut ids: Vec<String> = Vec::new();
         let mut result = String::new();
@@ -116,7 +115,7 @@ fn time_length(text: &str) -> Option<usize> {
     ends_word(text, length).then_some(length)
 }
 
-/// Only what a measurement has: milliseconds and less. Whole seconds and minutes follow from the injected clock.
+/// Matches only milliseconds and smaller units. Seconds and minutes come from the injected clock, so they are stable.
 fn duration_length(text: &str) -> Option<usize> {
     let mut length = digits(text);
     if length == 0 {

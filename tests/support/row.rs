@@ -16,7 +16,7 @@ pub struct Row {
     tables: Vec<&'static str>,
     key: &'static str,
     columns: Map<String, Value>,
-    /// Named by the test: these must exist.
+    /// Columns that the test set by name, which must exist.
     required: Vec<String>,
 }
 
@@ -39,18 +39,15 @@ impl Row {
         self.set(name, value.into())
     }
 
-    /// The key.
     pub fn id(self, id: Uuid) -> Self {
         let key = self.key;
         self.set(key, json!(id))
     }
 
-    /// The key of the row that will be inserted.
     pub fn key(&self) -> Uuid {
         serde_json::from_value(self.columns[self.key].clone()).unwrap()
     }
 
-    /// The stream.
     pub fn stream(self, stream: Uuid) -> Self {
         self.set("stream_id", json!(stream))
     }
@@ -75,7 +72,6 @@ impl Row {
         self.set("error", json!(error)).set("error_text", json!(error))
     }
 
-    /// failure_reason.
     pub fn reason(self, reason: i32) -> Self {
         self.set("failure_reason", json!(reason))
     }
@@ -95,7 +91,7 @@ impl Row {
         self.scheduled_in("infinity")
     }
 
-    /// When the row came to be: created_at, received_at, dead_lettered_at or what it is called there.
+    /// Sets the creation time: created_at, received_at, dead_lettered_at or the table's equivalent.
     pub fn at(self, when: &str) -> Self {
         let when = time(when);
         ["created_at", "received_at", "dead_lettered_at", "first_seen_at", "last_activity_at", "fired_at"]
@@ -113,12 +109,10 @@ impl Row {
         self.set("processed_at", json!(time(when)))
     }
 
-    /// message_type.
     pub fn message_type(self, name: &str) -> Self {
         self.set("message_type", json!(name)).set("event_type", json!(name))
     }
 
-    /// destination.
     pub fn destination(self, name: &str) -> Self {
         self.set("destination", json!(name))
     }
@@ -138,7 +132,6 @@ impl Row {
         self.set("scope", scope)
     }
 
-    /// perspective_name.
     pub fn perspective(self, name: &str) -> Self {
         self.envelope("perspective_name", &json!(name)).set("perspective_name", json!(name))
     }
@@ -153,12 +146,11 @@ impl Row {
         self.set("source_id", json!(message))
     }
 
-    /// generation of a dead letter.
     pub fn generation(self, generation: &str) -> Self {
         self.set("generation", json!(generation))
     }
 
-    /// Era D: an inbox row that nothing can claim, for its other half is missing.
+    /// Omits the state row (era D), so that nothing can claim this inbox row.
     pub fn without_state(mut self) -> Self {
         self.tables.retain(|table| *table != "wh_inbox_state");
         self
@@ -171,7 +163,7 @@ impl Row {
         self
     }
 
-    /// Inserts it into the tables of the service, and gives the key.
+    /// Inserts the row into the service's tables and returns its key.
     pub async fn insert(self, connection: &mut PgConnection) -> Uuid {
         let mut unknown = self.required.clone();
         for (position, table) in self.tables.iter().enumerate() {

@@ -16,7 +16,7 @@ use super::cluster::Cluster;
 use super::database::SCHEMA;
 use super::era::Era;
 
-/// Name of the template of `era`, which exists afterwards.
+/// Builds the template of `era` if necessary, and returns its name.
 pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era) -> String {
     built(cluster, maintenance, era.letter(), async |url| {
         let mut connection = connect(url).await;
@@ -45,7 +45,7 @@ async fn built(
     if exists(maintenance, &name).await {
         return name;
     }
-    // It gets its name when it is complete.
+    // Build under a temporary name, and rename when complete.
     let building = format!("{name}_building");
     run(maintenance, &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)")).await;
     run(maintenance, &format!("CREATE DATABASE {building} TEMPLATE template0")).await;
@@ -64,13 +64,13 @@ async fn fill(connection: &mut PgConnection, era: Era) {
         run_file(connection, &change).await;
     }
     migrate::apply(connection).await.unwrap();
-    // The type that rows have where a test does not say is an event, which a projection of another service follows.
+    // The default message type is an event that another service's projection follows.
     let follow = "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
         VALUES ('Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts', 'perspective', 'Catalogue', 'catalogue')";
     run(connection, follow).await;
 }
 
-/// What a deploy runs that takes a service from one shape to a later one.
+/// The SQL that a deploy runs to upgrade a service between two shapes.
 pub fn upgrade(from: Shape, to: Shape) -> String {
     files_between(Some(from), to).map(|(_, text)| text).collect()
 }

@@ -41,7 +41,7 @@ impl Terminal {
             .stdout(pair.slave.try_clone().unwrap())
             .stderr(pair.slave);
         let child = command.spawn().unwrap();
-        // Our copies of the slave go with the command, else the end would never be seen.
+        // Close our copies of the slave, or the reader would never see the end.
         drop(command);
         let keyboard = File::from(pair.master);
         let mut output = keyboard.try_clone().unwrap();
@@ -64,12 +64,11 @@ impl Terminal {
         Self { child, keyboard, screen, seen: 0, name }
     }
 
-    /// Sends a signal to the program.
     pub fn signal(&self, signal: Signal) {
         kill(Pid::from_raw(i32::try_from(self.child.id()).unwrap()), signal).unwrap();
     }
 
-    /// Makes the terminal larger or smaller, which the program is told of.
+    /// Resizes the terminal and notifies the program.
     pub fn resize(&self, rows: u16, columns: u16) {
         let (rows, columns) = (rows.to_string(), columns.to_string());
         let mut stty = Command::new("stty");
@@ -106,7 +105,6 @@ impl Terminal {
         self.keyboard.write_all(keys.as_bytes()).unwrap();
     }
 
-    /// Types a line.
     pub fn send_line(&mut self, line: &str) {
         self.send(&format!("{line}\r"));
     }

@@ -60,7 +60,7 @@ impl Worker {
         .unwrap();
     }
 
-    /// Says that it lives, and claims what it may have, in the order in which the function gives it.
+    /// Sends a heartbeat and claims rows, in the order that the claim function returns them.
     pub async fn claim(&mut self, table: WorkTable) -> Vec<Uuid> {
         self.beat("0s").await;
         self.0.claim(known(table)).await.unwrap()
@@ -71,12 +71,12 @@ impl Worker {
         self.0.fail(known(table), id, 2, error).await.unwrap();
     }
 
-    /// Handles it. False where this worker no longer holds it.
+    /// Completes a row. Returns false if this worker no longer holds it.
     pub async fn complete(&mut self, table: WorkTable, id: Uuid) -> bool {
         self.0.complete(known(table), &[id]).await.unwrap() == [id]
     }
 
-    /// Moves it to the dead letters, as at the cap. Nothing where the row is gone.
+    /// Dead-letters a row, as at the cap. Returns `None` if the row is gone.
     pub async fn dead_letter(&mut self, table: WorkTable, id: Uuid, error: Option<&str>) -> Option<Uuid> {
         self.0.dead_letter(known(table), id, error).await.unwrap()
     }

@@ -1,13 +1,12 @@
-//! The flags of changes of a selection.
+//! Flags for changes of many items.
 
 use clap::Args;
 
 use super::pace::PaceFlags;
 
-/// Items of one transaction, where nothing else is said.
+/// The default number of items in one transaction.
 pub const CHUNK: u32 = 500;
 
-// How a change of many items is done.
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Many items")]
 pub struct BulkFlags {

@@ -1,6 +1,6 @@
-//! How fast a change of many items goes, and what stops it: rate, back-pressure, drift, and a canary.
+//! The speed and the stop conditions of a bulk change: rate, back-pressure, drift and canary.
 //!
-//! It is recorded with the plan, so that whoever goes on with an operation goes on under the same conditions.
+//! They are recorded with the plan, so that a resumed operation runs under the same conditions.
 
 use std::time::{Duration, Instant as Clock};
 
@@ -19,18 +19,18 @@ use crate::store::Request;
 use crate::store::record::bulk::{self, Operation};
 use crate::store::record::outcomes;
 
-/// From how many messages on a replay in production needs a canary, or a word against one.
+/// In production, a larger replay needs `--canary` or `--no-canary`.
 const CANARY_IN_PRODUCTION: i64 = 1_000;
 /// How long a canary may take to settle.
 const CANARY_WAIT: Duration = Duration::from_secs(300);
 /// Per cent of the messages that may fail again.
 const REFAILURE: u32 = 10;
-/// How often it looks whether it may go on.
-const LOOK: Duration = Duration::from_millis(500);
-/// How often it looks, while it goes on, at what became of the messages.
+/// The polling interval while the operation waits.
+const POLL: Duration = Duration::from_millis(500);
+/// How often a running operation checks for messages that failed again.
 const WATCH: Duration = Duration::from_secs(5);
-/// Of so many messages at least a share says something.
-const SAYS_SOMETHING: usize = 20;
+/// The smallest sample for which a failure rate is meaningful.
+const MIN_SAMPLE: usize = 20;
 
 // Flags for how fast many items are done, and what stops it.
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
@@ -64,26 +64,20 @@ fn parse_rate(text: &str) -> Result<u32, String> {
     number.parse().ok().filter(|rate| *rate > 0).ok_or_else(|| "write items a second, as `200/s`".to_owned())
 }
 
-/// A whole share, as `10%`.
-///
-/// # Errors
-/// What to write instead.
+/// Parses a whole percentage, such as `10%`.
 pub fn parse_percent(text: &str) -> Result<u32, String> {
     let number = text.strip_suffix('%').unwrap_or(text);
     let percent = number.parse().ok().filter(|percent| *percent <= 100);
     percent.ok_or_else(|| "write a whole share from 0% to 100%".to_owned())
 }
 
-/// Whether what the action does lets messages run, so that there is something to wait for and look at.
+/// Whether the action lets messages run, so that there are outcomes to watch.
 pub fn lets_run(action: Action) -> bool {
     matches!(action, Action::Replay | Action::Retry | Action::Unpark | Action::Release)
 }
 
 impl PaceFlags {
-    /// The pace of an operation that is planned or applied now: what is given, or else what was recorded.
-    ///
-    /// # Errors
-    /// Usage for a canary of an action after which nothing runs.
+    /// Merges the flags over the recorded pace. A canary is a usage error for an action that runs no messages.
     pub fn pace(&self, action: Action, recorded: &Value) -> Result<Pace> {
         let recorded = Pace::recorded(recorded);
         let canary = if self.no_canary { None } else { self.canary.or(recorded.canary) };
@@ -94,7 +88,7 @@ impl PaceFlags {
             canary,
             canary_wait: self.canary_wait.or(recorded.canary_wait),
             stop_on_refailure: self.stop_on_refailure.or(recorded.stop_on_refailure),
-            anew: self.canary.is_some() && !self.no_canary,
+            new_canary: self.canary.is_some() && !self.no_canary,
         };
         if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !lets_run(action) {
             return Err(Error::usage(format!(
@@ -105,10 +99,7 @@ impl PaceFlags {
         Ok(pace)
     }
 
-    /// That many messages of a production service are not put back at once by mistake.
-    ///
-    /// # Errors
-    /// Usage where a canary is neither asked for nor denied.
+    /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded by mistake.
     pub fn is_decided(&self, action: Action, pace: &Pace, count: i64) -> Result<()> {
         let many = action == Action::Replay && count > CANARY_IN_PRODUCTION;
         if !many || pace.canary.is_some() || self.no_canary {
@@ -121,7 +112,6 @@ impl PaceFlags {
     }
 }
 
-/// How fast, and what stops it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Pace {
     rate: Option<u32>,
@@ -130,17 +120,16 @@ pub struct Pace {
     pub(in crate::changes) canary: Option<u32>,
     canary_wait: Option<Duration>,
     stop_on_refailure: Option<u32>,
-    /// Whether the canary was asked for now: what was begun before says nothing of it.
-    anew: bool,
+    /// Whether this run was given `--canary`, in which case earlier progress does not count.
+    new_canary: bool,
 }
 
 impl Pace {
-    /// Whether it pauses while much waits, so that not too much is to come in between two looks.
+    /// Whether back-pressure is on. Chunks must then stay small, so that little is added between two checks.
     pub fn pauses(&self) -> bool {
         self.max_waiting.is_some()
     }
 
-    /// For the record.
     pub fn parameters(&self) -> Value {
         json!({
             "rate": self.rate, "max_waiting": self.max_waiting, "max_drift": self.max_drift, "canary": self.canary,
@@ -159,11 +148,11 @@ impl Pace {
             canary: number("canary"),
             canary_wait: number("canary_wait").map(|seconds| Duration::from_secs(seconds.into())),
             stop_on_refailure: number("stop_on_refailure"),
-            anew: false,
+            new_canary: false,
         }
     }
 
-    /// Whether it needs to know what the plan let expect.
+    /// Whether the plan has to be judged, as a baseline for drift.
     pub fn measures_drift(&self) -> bool {
         self.max_drift.is_some()
     }
@@ -173,11 +162,10 @@ impl Pace {
     }
 }
 
-/// Why an operation does not go on by itself.
+/// Why an operation stopped early.
 pub struct Stop {
-    /// As a sentence.
     pub why: String,
-    /// Whether whoever goes on begins with another canary.
+    /// Whether resuming starts with another canary.
     pub at_canary: bool,
 }
 
@@ -197,22 +185,23 @@ pub struct Pacer {
     watched: Clock,
     /// Whether the canary has passed, as far as this run knows.
     passed: bool,
-    /// The canary that counts is below this ordinal. Above it are those that had failed when this run began: whoever goes on
-    /// has mended something, which others have to show.
+    /// The current canary is below this ordinal.
+    ///
+    /// Above it are canaries that failed before this run. The operator has presumably fixed something, which fresh
+    /// messages have to prove.
     below: i32,
-    /// Whether a canary runs although what was behind an earlier one was begun.
+    /// Whether a new canary runs although the operation has already got past an earlier one.
     again: bool,
-    /// How many messages had failed again, and how many had settled, when this run began: they say nothing of it.
+    /// How many messages had failed again, and how many had settled, before this run. They do not count against it.
     before: Option<(usize, usize)>,
-    /// How many items could not be done by then; who goes on knows of them.
+    /// How many items were skipped or failed before this run. The operator who resumes knows about them.
     undone: Option<u64>,
     paused: bool,
-    /// How many of the messages failed again, as it was seen last.
+    /// The latest count of messages that failed again.
     pub refailed: Option<usize>,
 }
 
 impl Pacer {
-    /// For one run of an operation.
     pub fn new(pace: Pace, request: &Request) -> Self {
         let now = Clock::now();
         let passed = pace.canary.is_none();
@@ -234,10 +223,7 @@ impl Pacer {
         }
     }
 
-    /// Waits until the next chunk may begin. Gives how many items it may have, and below which ordinal they are.
-    ///
-    /// # Errors
-    /// Whatever the store runs into.
+    /// Waits until the next chunk may begin. Returns its maximum size, and the ordinal that its items must stay below.
     pub async fn next(
         &mut self,
         context: &mut Context<'_>,
@@ -261,12 +247,11 @@ impl Pacer {
         Ok(Ok((chunk.min(rate), below)))
     }
 
-    /// So many more items were looked at.
-    pub fn did(&mut self, items: u64) {
+    pub fn advance(&mut self, items: u64) {
         self.done += items;
     }
 
-    /// Whether more items cannot be done than the plan let expect.
+    /// Stops if the refused items exceed the plan's prediction by more than `--max-drift`.
     async fn drifted(&mut self, context: &mut Context<'_>, tally: Tally) -> Result<Option<Stop>> {
         let (Some(most), operation) = (self.pace.max_drift, self.operation) else { return Ok(None) };
         let found = context.store.read_bare(async |tx| bulk::operation(tx, operation).await).await?;
@@ -281,7 +266,7 @@ impl Pacer {
         }))
     }
 
-    /// The canary: done first, and waited for.
+    /// Lets the canary go first, and waits for its outcome.
     async fn gate(&mut self, context: &mut Context<'_>) -> Result<Result<Option<i32>, Stop>> {
         let operation = self.operation;
         let mut wait = self.pace.canary_wait.unwrap_or(CANARY_WAIT);
@@ -289,7 +274,7 @@ impl Pacer {
         while !self.passed {
             let below = self.below;
             let canary = context.store.read_bare(async |tx| bulk::canary(tx, operation, below).await).await?;
-            if std::mem::take(&mut self.pace.anew) {
+            if std::mem::take(&mut self.pace.new_canary) {
                 self.below = canary.first;
                 self.again = canary.passed;
                 continue;
@@ -301,7 +286,7 @@ impl Pacer {
             if canary.left_to_do > 0 {
                 return Ok(Ok(Some(0)));
             }
-            // What was skipped tells nothing: others take its place.
+            // Skipped items prove nothing, so others take their place.
             let wanted = self.pace.canary.unwrap_or_default();
             let missing = i64::from(wanted).saturating_sub(canary.done);
             if let Some(missing) = u32::try_from(missing).ok().filter(|missing| *missing > 0)
@@ -325,7 +310,7 @@ impl Pacer {
                 ));
                 continue;
             }
-            // Messages that the service puts back by itself run when it comes to them.
+            // Messages that were handed to the service run only when it gets to them.
             let handed_over = became
                 .iter()
                 .filter(|became| became.fate.waits() && became.evidence == Some(Evidence::DeadLetter))
@@ -354,13 +339,13 @@ impl Pacer {
                     humantime::format_duration(wait)
                 ))));
             } else {
-                tokio::time::sleep(LOOK).await;
+                tokio::time::sleep(POLL).await;
             }
         }
         Ok(Ok(None))
     }
 
-    /// From time to time looks at what became of the messages.
+    /// Periodically checks whether too many messages failed again.
     async fn watch(&mut self, context: &mut Context<'_>) -> Result<Option<Stop>> {
         if self.pace.refailure().is_none() || self.before.is_some() && self.watched.elapsed() < WATCH {
             return Ok(None);
@@ -368,14 +353,14 @@ impl Pacer {
         let operation = self.operation;
         let begun = Clock::now();
         let became = context.store.read(async |tx| outcomes::of_operation(tx, operation, None).await).await?;
-        // Where it takes long, it is done less often.
+        // The slower the check, the less often it runs.
         self.watched = Clock::now() + begun.elapsed() * 4;
         let refailed = became.iter().filter(|became| became.fate.refailed()).count();
         let settled = became.iter().filter(|became| !became.fate.waits()).count();
         self.refailed = Some(refailed);
         let (refailed_before, settled_before) = *self.before.get_or_insert((refailed, settled));
         let refailed = refailed.saturating_sub(refailed_before);
-        Ok(self.too_many(refailed, settled.saturating_sub(settled_before), SAYS_SOMETHING))
+        Ok(self.too_many(refailed, settled.saturating_sub(settled_before), MIN_SAMPLE))
     }
 
     fn too_many(&self, refailed: usize, of: usize, at_least: usize) -> Option<Stop> {
@@ -387,7 +372,7 @@ impl Pacer {
         })
     }
 
-    /// Waits while too much waits for the workers.
+    /// Pauses while the backlog exceeds `--max-waiting`.
     async fn leave_room(&mut self, context: &mut Context<'_>) -> Result<()> {
         let Some(most) = self.pace.max_waiting.map(i64::from) else { return Ok(()) };
         loop {
@@ -399,7 +384,7 @@ impl Pacer {
             if !std::mem::replace(&mut self.paused, true) {
                 context.console.note(&format!("paused: more than {most} messages wait for the service"));
             }
-            tokio::time::sleep(LOOK).await;
+            tokio::time::sleep(POLL).await;
         }
     }
 }
@@ -409,7 +394,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_pace_is_what_was_recorded_unless_it_is_given_anew() {
+    fn flags_override_the_recorded_pace() {
         let flags = PaceFlags {
             rate: Some(200),
             canary: Some(50),
@@ -419,7 +404,7 @@ mod tests {
         };
         let planned = flags.pace(Action::Replay, &Value::Null).unwrap();
         let recorded = json!({"pace": planned.parameters()});
-        let planned = Pace { anew: false, ..planned };
+        let planned = Pace { new_canary: false, ..planned };
         assert_eq!(PaceFlags::default().pace(Action::Replay, &recorded).unwrap(), planned);
         let faster = PaceFlags { rate: Some(900), ..PaceFlags::default() };
         assert_eq!(faster.pace(Action::Replay, &recorded).unwrap(), Pace { rate: Some(900), ..planned });
@@ -429,7 +414,7 @@ mod tests {
     }
 
     #[test]
-    fn a_share_is_read_with_or_without_its_sign() {
+    fn percentages_and_rates_parse_with_or_without_a_unit() {
         assert_eq!(
             (parse_percent("5%"), parse_percent("0"), parse_rate("200/s"), parse_rate("7")),
             (Ok(5), Ok(0), Ok(200), Ok(7))

@@ -1,11 +1,12 @@
-//! A change that is not made now: what it would do, and what it would need. A plan is kept where that is asked for.
+//! `--dry-run` and `--plan-only`: what a change would do and what it would need.
 
-use super::{Change, RESERVED_LATER, Way, expect, names_its_number};
+use super::{Change, RESERVED_LATER, Strategy, expect, has_implied_count};
+use crate::changes::any_verb::AnyVerb;
+use crate::changes::assessment::Assessment;
 use crate::changes::bulk as chunks;
-use crate::changes::held::Held;
-use crate::changes::needed::{DRY, approval};
+use crate::changes::locked::OnLocked;
+use crate::changes::requirements::{DRY, approval};
 use crate::changes::trial::{self, Trial};
-use crate::changes::view::View;
 use crate::changes::{Verb, report, second_person};
 use crate::context::Context;
 use crate::domain::printed::command;
@@ -14,31 +15,33 @@ use crate::store::record::approvals;
 use crate::store::record::bulk::{Claim, choose, take_all};
 use crate::store::{AuditedTx, Begun, Mode, Next};
 
-impl<V: Verb> Change<'_, V> {
-    /// Shows what would be done, and keeps the plan of it where that is asked for.
+impl Change<'_> {
     pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let dry = self.flags.dry_run;
         let trial = if dry { self.try_out(context).await? } else { Trial::default() };
-        let (plan, seen) = match self.named {
-            Some(ids) => (None, Some(self.look_at(context, ids, &trial).await?)),
+        let (plan, proposal) = match self.named {
+            Some(ids) => (None, Some(self.assess_ids(context, ids, &trial).await?)),
             None => {
                 let mode = if dry { Mode::DryRun } else { Mode::Apply };
                 let progress = self.progress(context);
-                let begin =
-                    async |tx: &mut AuditedTx<'_>| self.begin(tx, &Way::Planned, (&trial, &progress)).await;
+                let begin = async |tx: &mut AuditedTx<'_>| {
+                    self.begin(tx, &Strategy::Planned, (&trial, &progress)).await
+                };
                 match context.store.operate(&self.request, mode, begin).await {
-                    Ok(Begun::Planned(plan, seen)) => (Some(plan), seen),
+                    Ok(Begun::Planned(plan, proposal)) => (Some(plan), proposal),
                     Ok(Begun::Done(_) | Begun::Left(_)) => return Err(Error::bug("a plan was not kept")),
-                    Err(error) if dry && may_only_look(&error) => return self.count(context, error).await,
+                    Err(error) if dry && cannot_write_plan(&error) => {
+                        return self.count(context, error).await;
+                    }
                     Err(error) => return Err(error),
                 }
             }
         };
         context.adopt_server_clock();
-        let Some(view) = seen.and_then(|seen| seen.view) else {
+        let Some(assessment) = proposal.and_then(|proposal| proposal.assessment) else {
             return Err(Error::bug("a plan was not looked at"));
         };
-        let (count, awaits) = (view.members, plan.as_ref().is_some_and(|plan| plan.awaits));
+        let (count, awaits) = (assessment.members, plan.as_ref().is_some_and(|plan| plan.awaits));
         let kept = self.bulk.plan_only && count > 0;
         if kept && self.bulk.reserve {
             match awaits {
@@ -47,7 +50,13 @@ impl<V: Verb> Change<'_, V> {
             }
         }
         let digest = plan.as_ref().map(|plan| plan.digest.as_str());
-        report::preview(context, &self.request, &view, (self.named.is_some(), &self.given), (digest, kept))?;
+        report::preview(
+            context,
+            &self.request,
+            &assessment,
+            (self.named.is_some(), &self.given),
+            (digest, kept),
+        )?;
         let operation = self.request.operation_id;
         if kept && awaits {
             context.console.note(&format!(
@@ -61,12 +70,12 @@ impl<V: Verb> Change<'_, V> {
                 .note(&format!("The plan is kept, and nothing of it is done yet. Do it with {apply}"));
         } else {
             trial.tell(context.console);
-            self.tell_needed(context, &view, awaits || trial.second_person, &trial);
+            self.print_requirements(context, &assessment, awaits || trial.second_person, &trial);
         }
         Ok(if self.named.is_some() { ExitStatus::Ok } else { context.status_of_list(count) })
     }
 
-    /// Does all of it and takes it back.
+    /// Makes the whole change and rolls it back.
     async fn try_out(&self, context: &mut Context<'_>) -> Result<Trial> {
         Trial::of(async |approved| {
             let attempt = async |tx: &mut AuditedTx<'_>| {
@@ -80,11 +89,11 @@ impl<V: Verb> Change<'_, V> {
                 if approved {
                     approvals::break_glass(tx).await?;
                 }
-                let (claims, held) = match self.named {
-                    Some(ids) => (vec![Claim::named(ids)], Held::Waited),
-                    None => (take_all(tx).await?, Held::Left),
+                let (claims, on_locked) = match self.named {
+                    Some(ids) => (vec![Claim::named(ids)], OnLocked::Wait),
+                    None => (take_all(tx).await?, OnLocked::Defer),
                 };
-                Ok(match self.at_once(tx, claims, held).await? {
+                Ok(match self.at_once(tx, claims, on_locked).await? {
                     Next::Done(places, outcomes) => Next::Done(places, outcomes),
                     _ => Next::Leave(Err("others hold some of the rows")),
                 })
@@ -97,10 +106,16 @@ impl<V: Verb> Change<'_, V> {
         .await
     }
 
-    /// Tells what the real run of a dry one would need.
-    fn tell_needed(&self, context: &mut Context<'_>, view: &View, awaits: bool, trial: &Trial) {
-        let count = view.members;
-        let counted = names_its_number(self.verb.action())
+    /// Prints what the real run would need.
+    fn print_requirements(
+        &self,
+        context: &mut Context<'_>,
+        assessment: &Assessment,
+        awaits: bool,
+        trial: &Trial,
+    ) {
+        let count = assessment.members;
+        let counted = has_implied_count(self.verb.action())
             || self.flags.expect.is_some()
             || self.bulk.max_items.is_some();
         let mut approval = approval(context.console, count, counted);
@@ -110,15 +125,17 @@ impl<V: Verb> Change<'_, V> {
             approval.push("--canary 50 or --no-canary".to_owned());
         }
         let also = if awaits && !self.flags.break_glass { &[second_person::NEEDED][..] } else { &[] };
-        trial.conclude(context.console, &view.needed(), &approval, also);
+        trial.conclude(context.console, &assessment.requirements(), &approval, also);
     }
 
-    /// A dry run without a plan, which notes its items: what the filter finds, counted in a transaction that only reads.
+    /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot write the members of
+    /// a plan.
     async fn count(&self, context: &mut Context<'_>, refusal: Error) -> Result<ExitStatus> {
-        let counted = context.store.read(async |tx| View::counted(tx, &self.chosen.members).await).await?;
-        let Some(view) = counted else { return Err(refusal) };
+        let counted =
+            context.store.read(async |tx| Assessment::counted(tx, &self.chosen.members).await).await?;
+        let Some(assessment) = counted else { return Err(refusal) };
         context.adopt_server_clock();
-        expect(view.members, self.flags.expect, self.bulk, true)?;
+        expect(assessment.members, self.flags.expect, self.bulk, true)?;
         let cause = refusal.with_causes();
         context.console.note(&format!(
             "this dry run is the read-only plan, which counts alone; making one failed: {cause}"
@@ -126,14 +143,13 @@ impl<V: Verb> Change<'_, V> {
         for hint in refusal.hints() {
             context.console.note(&format!("  hint: {hint}"));
         }
-        report::preview(context, &self.request, &view, (false, &self.given), (None, false))?;
+        report::preview(context, &self.request, &assessment, (false, &self.given), (None, false))?;
         context.console.note(&format!("{DRY}; the real run would be refused: {refusal}"));
-        Ok(context.status_of_list(view.members))
+        Ok(context.status_of_list(assessment.members))
     }
 }
 
-/// Whether a plan failed because its items could not be noted: for want of a privilege or of our own schema, or on a
-/// server that is read-only.
-fn may_only_look(error: &Error) -> bool {
+/// Whether a plan could not be written because a privilege or our schema is missing, or the server is read-only.
+fn cannot_write_plan(error: &Error) -> bool {
     matches!(error.status(), ExitStatus::Forbidden | ExitStatus::Schema)
 }

@@ -8,10 +8,9 @@ use crate::domain::change::{Objection, Planned};
 use crate::domain::work_row::WorkRow;
 use crate::flags::at_least::at_least;
 
-/// The flag that has attempts counted anew.
 pub const RESET: &str = "--reset-attempts";
 
-// What to do about the count of a row that is to run again.
+// How to treat the attempt count of a row that will run again.
 #[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
 #[command(next_help_heading = "Guards")]
 pub struct CapFlags {
@@ -29,12 +28,11 @@ pub struct CapFlags {
 }
 
 impl CapFlags {
-    /// The override flags given.
     pub fn given(self) -> Vec<&'static str> {
         if self.reset_attempts { vec![RESET] } else { Vec::new() }
     }
 
-    /// Objects to letting a row at the cap run, unless it is known what for.
+    /// Objects to running a row at the cap, or only warns with `--keep-attempts`.
     pub fn check(self, item: &mut Planned<WorkRow>) {
         let Some(row) = item.facts.as_ref() else { return };
         if !at_cap(row, self.max_attempts) {

@@ -1,4 +1,4 @@
-//! What a change does to the stream of a row: whom it freezes or frees (facts §4).
+//! How changing a row affects its stream: which followers it freezes or frees (facts §4).
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use super::rows;
 use crate::domain::change::Planned;
-use crate::domain::followers::{self, Behind, InLine, Rest};
+use crate::domain::followers::{self, QueuedRow, RemainingRows, RowsBehind};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
@@ -15,19 +15,19 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::followers as store;
 
-/// The lines of the rows' streams, looked up once: before any lock is taken.
+/// The queue of each affected stream, read once before any lock is taken.
 #[derive(Debug, Default)]
 pub struct Lines {
-    /// By table; not there where they are too long to be looked at.
-    lines: RefCell<Option<BTreeMap<WorkTable, Vec<InLine>>>>,
-    /// Rows that can be claimed after the change as far as their own schedule goes.
+    /// A table has no entry if its queues are too long to read.
+    lines: RefCell<Option<BTreeMap<WorkTable, Vec<QueuedRow>>>>,
+    /// Rows whose own schedule lets them be claimed after the change.
     due: RefCell<BTreeSet<Uuid>>,
     /// Whether a row that waits to be grouped blocks what is behind it.
     grouped_rows_block: Cell<bool>,
 }
 
 impl Lines {
-    /// Looks them up for the rows of a plan, the first time that it is asked.
+    /// Reads the queues of the planned rows, unless they are cached.
     pub async fn look(&self, tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<()> {
         if self.lines.borrow().is_some() {
             return Ok(());
@@ -46,13 +46,13 @@ impl Lines {
         Ok(())
     }
 
-    /// Other rows are up next.
+    /// Clears the cache for the next batch.
     pub fn forget(&self) {
         self.lines.take();
         self.due.take();
     }
 
-    fn of(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Option<Behind> {
+    fn of(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Option<RowsBehind> {
         followers::behind(self.lines.borrow().as_ref()?.get(&row.table)?, row.message_id, away)
     }
 
@@ -70,8 +70,8 @@ impl Lines {
             WorkTable::Perspective => "this projection of its stream",
         };
         match self.of(row, &BTreeSet::new()) {
-            Some(Behind { rows: 0, .. }) => None,
-            Some(Behind { rows, .. }) => {
+            Some(RowsBehind { rows: 0, .. }) => None,
+            Some(RowsBehind { rows, .. }) => {
                 Some(format!("freezes {stream}: {} behind it as long as it does", waiting(rows)))
             }
             None => Some(format!(
@@ -80,22 +80,22 @@ impl Lines {
         }
     }
 
-    /// What happens to the rows behind when this one is out of the way, and those that go `away` with it.
+    /// Describes what happens to the followers once this row and those in `away` are gone.
     pub fn frees(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> String {
         if !self.stands_in_line(row) {
             return "nothing waits behind it".to_owned();
         }
         match self.of(row, away) {
             None => "frees what waits for it alone (rows behind it were not counted)".to_owned(),
-            Some(Behind { rows: 0, .. }) => "nothing waits behind it".to_owned(),
-            Some(Behind { blocks: false, .. }) => "it blocks none of the rows behind it".to_owned(),
-            Some(Behind { rows, freed, .. }) if rows == freed => {
+            Some(RowsBehind { rows: 0, .. }) => "nothing waits behind it".to_owned(),
+            Some(RowsBehind { blocks: false, .. }) => "it blocks none of the rows behind it".to_owned(),
+            Some(RowsBehind { rows, freed, .. }) if rows == freed => {
                 format!("frees the {} behind it", count(freed))
             }
-            Some(Behind { rows, freed: 0, rest, .. }) => {
+            Some(RowsBehind { rows, freed: 0, rest, .. }) => {
                 format!("the {} behind it {}", count(rows), not_freed(rows, rest))
             }
-            Some(Behind { rows, freed, rest, .. }) => {
+            Some(RowsBehind { rows, freed, rest, .. }) => {
                 let left = rows - freed;
                 let others = if left == 1 { "the other one" } else { "the others" };
                 format!("frees {freed} of the {} behind it; {others} {}", count(rows), not_freed(left, rest))
@@ -105,11 +105,11 @@ impl Lines {
 
     /// Whether rows behind this one may run once it is out of the way, as [`frees`](Self::frees) says it.
     pub fn frees_any(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> bool {
-        let freed = |behind: Behind| behind.blocks && behind.freed > 0;
+        let freed = |behind: RowsBehind| behind.blocks && behind.freed > 0;
         self.stands_in_line(row) && self.of(row, away).is_none_or(freed)
     }
 
-    /// Says whether a row can be claimed after the change as far as its own schedule goes: then it blocks no other.
+    /// Notes whether the row is due after the change. A row that is due blocks no other.
     pub fn expect(&self, row: &WorkRow, due: bool) {
         let mut expected = self.due.borrow_mut();
         if due {
@@ -119,7 +119,7 @@ impl Lines {
         };
     }
 
-    /// Warns of what still keeps rows waiting when all that can be changed are.
+    /// Warns about rows that stay blocked even after all ready items are changed.
     pub fn warn_of_blockers(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
         let due = self.due.borrow();
         let claimable: BTreeSet<Uuid> =
@@ -130,17 +130,18 @@ impl Lines {
         }
     }
 
-    /// Whether rows of its stream can wait for it: not in the inbox, not without a stream, and in most eras not while it waits to
-    /// be grouped (facts §4, §6.16).
+    /// Whether the row can block its stream.
+    ///
+    /// Inbox rows and rows without a stream cannot. In most eras, neither can rows that wait to be grouped (facts §4,
+    /// §6.16).
     fn stands_in_line(&self, row: &WorkRow) -> bool {
         let in_line = row.coalesce_group.is_none() || self.grouped_rows_block.get();
         row.table != WorkTable::Inbox && row.stream_id.is_some() && in_line
     }
 
-    /// What keeps a row from being claimed although nothing about itself does, when those that the same change
-    /// makes `claimable` block nothing any more.
+    /// Describes the earlier rows that still block this one, ignoring those that the same change makes `claimable`.
     fn still_blocked(&self, row: &WorkRow, claimable: &BTreeSet<Uuid>) -> Option<String> {
-        // What waits to be grouped waits for no other row.
+        // A row that waits to be grouped is never blocked by another.
         if !self.stands_in_line(row) || row.coalesce_group.is_some() {
             return None;
         }
@@ -149,15 +150,15 @@ impl Lines {
                 "it may still wait for earlier rows of its stream that block (they were not looked for)"
                     .to_owned(),
             ),
-            Some(Behind { blockers: 0, .. }) => None,
-            Some(Behind { blockers, .. }) => {
+            Some(RowsBehind { blockers: 0, .. }) => None,
+            Some(RowsBehind { blockers, .. }) => {
                 Some(format!("still blocked by {} before it in its stream", count(blockers)))
             }
         }
     }
 }
 
-/// The rows that are changed when the given flags are.
+/// The rows that will change under the given override flags.
 pub fn ready<'a>(
     planned: &'a [Planned<WorkRow>],
     given: &'a [&'static str],
@@ -165,9 +166,9 @@ pub fn ready<'a>(
     rows(planned.iter().filter(move |item| item.ready(given)))
 }
 
-/// What `left` rows go on waiting for. Those that nothing blocks are leased.
-fn not_freed(left: u64, rest: Option<Rest>) -> String {
-    let Some(Rest { rows, first, until }) = rest else {
+/// Describes what the `left` remaining rows wait for. If nothing blocks them, they are leased.
+fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
+    let Some(RemainingRows { rows, first, until }) = rest else {
         return if left == 1 { "is leased" } else { "are leased" }.to_owned();
     };
     let wait = if left == 1 { "still waits for" } else { "still wait for" };

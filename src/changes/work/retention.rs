@@ -1,5 +1,4 @@
-//! Inbox rows that the service deletes: one that nobody leases goes some days after it was received,
-//! whatever waits in it (facts §6.11).
+//! The service deletes an unleased inbox row some days after receiving it, even if it never ran (facts §6.11).
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -18,13 +17,12 @@ use crate::store::service::service_settings;
 use crate::store::service::writes::schedules;
 use crate::store::{AuditedTx, ReadTx};
 
-/// The flag that allows what the service deletes before it is due.
 pub const ACCEPT_DELETION: &str = "--accept-deletion";
 /// How long before its deletion a row has to be due, so that an instance can still claim it.
 const MARGIN: Duration = Duration::from_secs(86_400);
 
 overrides! {
-    // Flag of verbs that end a lease: a row that nobody leases is one that the service deletes.
+    // For verbs that end a lease, because the service deletes only unleased rows.
     #[command(next_help_heading = "Guards")]
     pub struct RetentionFlag {
         /// Also inbox messages that the service deletes before their time comes
@@ -32,10 +30,9 @@ overrides! {
     }
 }
 
-/// For how long the service keeps inbox rows, where any of the items is one; the others are kept for ever.
+/// The service's inbox retention, or unlimited if no item is an inbox row.
 ///
-/// # Errors
-/// Configuration (78) where the service's setting cannot be read as a time; what the store runs into.
+/// A setting that is not a valid duration is a configuration error (78).
 pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Duration> {
     match rows(planned.iter()).any(|row| row.table == WorkTable::Inbox) {
         true => service_settings::stuck_inbox_retention(tx).await,
@@ -43,14 +40,15 @@ pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Dur
     }
 }
 
-/// Inbox rows that are let run and would be deleted before an instance gets to them: they get a new received_at, as a
-/// replay gives them one. Learnt by the plan, for the change.
+/// Inbox rows that would be deleted before they run, and so get a new `received_at` as in a replay. Filled while
+/// planning.
 #[derive(Debug, Default)]
 pub struct Renewals(RefCell<BTreeSet<Uuid>>);
 
 impl Renewals {
-    /// As [`check`], for a row that is let run at `due`. One that a new time keeps for as long as that takes gets it, unless
-    /// half of its days are left by then.
+    /// Like [`check`], but renews the row if that keeps it until `due`.
+    ///
+    /// A row that has more than half of its retention left by then is not renewed.
     pub fn check(
         &self,
         item: &mut Planned<WorkRow>,
@@ -70,15 +68,11 @@ impl Renewals {
         item.effect.push_str("; received_at is set to now, so that the service does not delete it first");
     }
 
-    /// Whether the row gets a new time.
     pub fn has(&self, row: &WorkRow) -> bool {
         row.table == WorkTable::Inbox && self.0.borrow().contains(&row.message_id)
     }
 
-    /// Gives those of `rows` that were `changed` their new time.
-    ///
-    /// # Errors
-    /// What the database runs into.
+    /// Sets the new `received_at` on the rows that were `changed`.
     pub async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -95,9 +89,9 @@ impl Renewals {
     }
 }
 
-/// Objects to letting an inbox row wait for `due` when the service deletes it before that or hardly after, and
-/// warns of the deletion where the row is due at once (`None`, or a time that has passed).
-/// `table`: as it was given.
+/// Objects if the service would delete an inbox row before `due` or shortly after.
+///
+/// Only warns if the row is due now (`None`, or a past time). `table` is the value of `--table`.
 pub fn check(
     item: &mut Planned<WorkRow>,
     due: Option<Instant>,
@@ -113,7 +107,7 @@ pub fn check(
     }
 }
 
-/// That the service deletes an inbox row before it is due, or hardly after.
+/// Describes the deletion, if it would come before the row is due or shortly after.
 pub fn fate(
     row: &WorkRow,
     due: Option<Instant>,

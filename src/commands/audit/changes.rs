@@ -1,5 +1,4 @@
-//! What an operation changed in a row: the image from before against what was recorded as its state
-//! afterwards. Knows which columns the words of a record stand for; knows no operation.
+//! Works out what an operation changed in a row, by comparing the before-image with the recorded state afterwards.
 
 use serde_json::{Value, json};
 
@@ -8,8 +7,9 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::time_input::parse_time;
 
-/// The changed columns as `name: before → after`, in the order of the record. They are compared as they are stored and
-/// written as `shown` leaves them, so that a secret that changed is named without its values.
+/// Lists the changed columns as `name: before → after`, in the order of the record.
+///
+/// Values are compared as stored but printed through `shown`, so a changed secret is listed without being revealed.
 pub fn changes(
     before: Option<&Value>,
     after: Option<&Value>,
@@ -27,7 +27,7 @@ pub fn changes(
     changes
 }
 
-/// The column that a word of the record stands for, as that word is written; nothing where the row has none.
+/// Looks up a recorded field in the before-image, translating numeric codes to the names that the record uses.
 fn column(before: &Value, name: &str) -> Option<Value> {
     let number = |column: &str| before.get(column)?.as_i64().and_then(|number| i32::try_from(number).ok());
     match name {
@@ -41,7 +41,7 @@ fn column(before: &Value, name: &str) -> Option<Value> {
     }
 }
 
-/// A value as people read it; times in one notation, whoever wrote them.
+/// Formats a value for people. Times are normalized so that different notations compare equal.
 fn plain(value: &Value) -> String {
     match value {
         Value::Null => "none".to_owned(),
@@ -62,7 +62,7 @@ mod tests {
     }
 
     #[test]
-    fn words_of_a_record_are_compared_with_their_columns() {
+    fn recorded_names_are_compared_with_their_numeric_columns() {
         let before = json!({"recovery_status": 0, "operator_disposition": 0, "next_recovery_at": null});
         let after = json!({"status": "held", "disposition": "hold-indefinitely", "next_recovery_at": null,
             "before": {"status": "pending"}});

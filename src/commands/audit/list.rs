@@ -1,5 +1,4 @@
-//! `whizbang audit list`: who changed what, when and why, newest first unless asked otherwise. Needs no service, only our own
-//! schema.
+//! `whizbang audit list`: who changed what, when and why. It needs only our own schema, not a service.
 
 use std::cell::{Cell, RefCell};
 
@@ -14,6 +13,7 @@ use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::order::{TimeOrder, TimePlace};
 use crate::domain::printed::command;
+use crate::domain::scope::Scope;
 use crate::domain::tools::glob::Glob;
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::instant::Instant;
@@ -21,8 +21,8 @@ use crate::domain::tools::text::first_line;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::moment::bound;
 use crate::store::record::audit::{self, Operation, OperationFilter};
-use crate::store::{ReadTx, Scope};
-use crate::view::{self, Column, Kind, Shape};
+use crate::store::{Decoded, ReadTx};
+use crate::view::{Column, InService, Kind, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
 pub struct List {
@@ -35,7 +35,7 @@ pub struct List {
     page: PageFlags,
 }
 
-// Which operations. All conditions have to match; of a repeated flag any value will do.
+// All conditions must match. A repeated flag matches any of its values.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 struct FilterFlags {
@@ -46,7 +46,7 @@ struct FilterFlags {
     #[arg(long, alias = "older-than", value_name = "TIME|DURATION")]
     until: Option<String>,
     /// Who made the change; `*` and `?` match any characters
-    // The name of the global flag, which has no other use here: nothing is changed.
+    // This reuses the name of the global flag, which a read-only command has no use for.
     #[arg(id = "actor", long = "actor", value_name = "GLOB")]
     actor: Option<String>,
     /// What was done, such as `replay`
@@ -64,10 +64,6 @@ struct FilterFlags {
 }
 
 impl List {
-    /// Lists operations.
-    ///
-    /// # Errors
-    /// Usage for a time or a pattern that cannot be read; schema (7) without our own schema.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let flags = self.filter;
         let services = match context.store.scope() {
@@ -94,10 +90,7 @@ impl List {
     }
 }
 
-/// Lists the operations of these states, newest first.
-///
-/// # Errors
-/// Schema (7) without our own schema.
+/// Lists the operations in these states, newest first.
 pub async fn operations(
     context: &mut Context<'_>,
     states: Vec<String>,
@@ -108,17 +101,17 @@ pub async fn operations(
         Scope::Only | Scope::All => Vec::new(),
     };
     let filter = OperationFilter { services, states, ..OperationFilter::default() };
-    let nothing = "No operation waits for an approval, is planned or under way.";
-    let open = Operations::new(context, filter, TimeOrder::Newest, nothing);
+    let empty_note = "No operation waits for an approval, is planned or under way.";
+    let open = Operations::new(context, filter, TimeOrder::Newest, empty_note);
     let status = listing::run(context, &open, page).await?;
     if let Some((id, state)) = open.unfinished.take() {
-        next_steps::tell(context.console, &going_on(id, &state));
+        next_steps::tell(context.console, &steps_to_finish(id, &state));
     }
     Ok(status)
 }
 
-/// What goes on with an operation that has not ended, or ends it.
-fn going_on(id: Uuid, state: &str) -> [Step; 2] {
+/// Suggests how to continue or cancel an unfinished operation.
+fn steps_to_finish(id: Uuid, state: &str) -> [Step; 2] {
     let end = ("end it", command!("operation cancel {id}"));
     match state {
         "running" => [("go on", command!("operation resume {id}")), end],
@@ -130,25 +123,29 @@ fn going_on(id: Uuid, state: &str) -> [Step; 2] {
 struct Operations {
     filter: OperationFilter,
     order: TimeOrder,
-    /// Whether all columns are shown, which say what stands below a row otherwise.
+    /// With `--wide`, columns replace the details below each row.
     wide: bool,
-    /// Who runs this, and whether a change of theirs was shown.
+    /// The current actor, and whether one of their changes was shown.
     own: (Option<String>, Cell<bool>),
-    /// Of those that were shown and have something left to do, the first that was begun or, where none was, the first; with its state.
+    /// The id and state of the first running operation shown with pending items, or else of the first open one.
     unfinished: RefCell<Option<(Uuid, String)>>,
-    /// What to say where there is none.
-    nothing: &'static str,
+    empty_note: &'static str,
 }
 
 impl Operations {
-    fn new(context: &Context<'_>, filter: OperationFilter, order: TimeOrder, nothing: &'static str) -> Self {
+    fn new(
+        context: &Context<'_>,
+        filter: OperationFilter,
+        order: TimeOrder,
+        empty_note: &'static str,
+    ) -> Self {
         let wide = context.console.layout().wide;
         let own = (context.actor().ok().map(|actor| actor.name), Cell::default());
-        Self { filter, order, wide, own, unfinished: RefCell::default(), nothing }
+        Self { filter, order, wide, own, unfinished: RefCell::default(), empty_note }
     }
 }
 
-/// How it ended: what became of its items, or the state of one that did not come to its end.
+/// The item counts of a settled operation, or the state of any other.
 fn result(row: &Operation) -> String {
     if row.state == "settled" { counts(row) } else { row.state.clone() }
 }
@@ -167,7 +164,7 @@ fn counts(row: &Operation) -> String {
     if some.is_empty() { "nothing to do".to_owned() } else { some.join(", ") }
 }
 
-/// What a person asks next of a change: why, what went wrong, whether it still holds, and how to see more.
+/// The lines below a row: the reason, any error, whether it was undone, and how to see more.
 fn details(row: &Operation) -> Vec<String> {
     let ticket = row.ticket.as_ref().map(|ticket| format!(" ({ticket})")).unwrap_or_default();
     let items = (row.state != "settled" && row.matched > 0).then(|| counts(row));
@@ -183,14 +180,15 @@ fn details(row: &Operation) -> Vec<String> {
     [Some(reason), items, error, takes_back, undone, Some(more)].into_iter().flatten().collect()
 }
 
-/// When it began, and its id.
+/// An operation's start time and id.
 type Place = TimePlace<(Instant, Uuid)>;
 
 impl listing::List for Operations {
     type Row = Operation;
+    type Line = OperationLine;
     type Key = Place;
 
-    fn kind(&self) -> &'static Kind {
+    fn kind(&self) -> &'static Kind<InService<OperationLine>> {
         &KIND
     }
 
@@ -199,7 +197,7 @@ impl listing::List for Operations {
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
-        Some(self.nothing)
+        Some(self.empty_note)
     }
 
     async fn page(
@@ -207,6 +205,7 @@ impl listing::List for Operations {
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
+        _shown: &Shown,
     ) -> Result<Vec<Operation>> {
         audit::list(tx, &self.filter, self.order, after.map(|after| *after.key.key()), limit).await
     }
@@ -219,7 +218,7 @@ impl listing::List for Operations {
         place.order() == self.order
     }
 
-    fn cells(&self, row: Operation, _service: &str) -> Vec<view::Cell> {
+    fn note_shown(&self, row: &Operation) {
         let (name, shown) = &self.own;
         shown.set(shown.get() || row.action != Action::Look.name() && Some(&row.actor) == name.as_ref());
         let mut unfinished = self.unfinished.borrow_mut();
@@ -228,70 +227,76 @@ impl listing::List for Operations {
         if first && open && row.pending > 0 {
             *unfinished = Some((row.operation_id, row.state.clone()));
         }
-        let (result, details) = (result(&row), (!self.wide).then(|| details(&row)));
-        vec![
-            row.operation_id.into(),
-            row.started_at.into(),
-            row.actor.into(),
-            row.action.into(),
-            result.into(),
-            row.state.into(),
-            row.matched.into(),
-            row.done.into(),
-            row.first_item.into(),
-            row.reason.into(),
-            row.ticket.into(),
-            row.service.into(),
-            row.skipped.into(),
-            row.failed.into(),
-            row.pending.into(),
-            row.error.into(),
-            row.settled_at.into(),
-            row.os_user.into(),
-            row.host.into(),
-            row.database_role.into(),
-            row.tool_version.into(),
-            row.era.into(),
-            row.undone.into(),
-            details.into(),
-        ]
+    }
+
+    fn line(&self, operation: Operation) -> Decoded<OperationLine> {
+        Decoded::Read(OperationLine { operation, with_details: !self.wide })
     }
 }
 
+pub struct OperationLine {
+    operation: Operation,
+    with_details: bool,
+}
+
 /// The report of `audit list` and `operation list`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<OperationLine>> = Kind {
     name: "operations",
     version: 1,
     doc: "One operation: a change of one or more items, with who made it and why",
     columns: &[
-        Column::new("operation_id", "the operation").wide(),
-        Column::new("started_at", "when it began"),
-        Column::new("actor", "who did it"),
-        Column::new("action", "what was done"),
-        Column::new("result", "what became of its items").drawn(),
+        Column::new("operation_id", "the operation").wide()
+            .shows(|line| line.operation.operation_id.into()),
+        Column::new("started_at", "when it began")
+            .shows(|line| line.operation.started_at.into()),
+        Column::new("actor", "who did it")
+            .shows(|line| line.operation.actor.clone().into()),
+        Column::new("action", "what was done")
+            .shows(|line| line.operation.action.clone().into()),
+        Column::new("result", "what became of its items").drawn()
+            .shows(|line| result(&line.operation).into()),
         Column::new(
             "state",
             "awaiting-approval, planned, running, settled (it ended), refused (nothing was changed), failed or cancelled",
         )
-        .wide(),
-        Column::new("matched", "how many items it was about: done + skipped + failed + pending").wide().right(),
-        Column::new("done", "how many items were changed").wide().right(),
-        Column::new("first_item", "the first item, by the id that was given").wide(),
-        Column::new("reason", "why").wide(),
-        Column::new("ticket", "the ticket of the incident").wide(),
-        Column::new("service", "the schema of the service").wide(),
-        Column::new("skipped", "how many items were left alone because of their state").wide().right(),
-        Column::new("failed", "how many items could not be changed").wide().right(),
-        Column::new("pending", "how many items were not looked at").wide().right(),
-        Column::new("error", "what went wrong").wide(),
-        Column::new("settled_at", "when it ended").wide(),
-        Column::new("os_user", "the OS user").wide(),
-        Column::new("host", "the host that it was done from").wide(),
-        Column::new("database_role", "the database role").wide(),
-        Column::new("tool_version", "the version of this program").wide(),
-        Column::new("era", "the era of the service's schema").wide(),
-        Column::new("undone", "how many of the changed items were taken back since; null: none").wide().right(),
-        Column::new("details", "why, whether it still holds, and how to see more").drawn(),
+        .wide()
+        .shows(|line| line.operation.state.clone().into()),
+        Column::new("matched", "how many items it was about: done + skipped + failed + pending").wide().right()
+            .shows(|line| line.operation.matched.into()),
+        Column::new("done", "how many items were changed").wide().right()
+            .shows(|line| line.operation.done.into()),
+        Column::new("first_item", "the first item, by the id that was given").wide()
+            .shows(|line| line.operation.first_item.clone().into()),
+        Column::new("reason", "why").wide()
+            .shows(|line| line.operation.reason.clone().into()),
+        Column::new("ticket", "the ticket of the incident").wide()
+            .shows(|line| line.operation.ticket.clone().into()),
+        Column::new("service", "the schema of the service").wide()
+            .shows(|line| line.operation.service.clone().into()),
+        Column::new("skipped", "how many items were left alone because of their state").wide().right()
+            .shows(|line| line.operation.skipped.into()),
+        Column::new("failed", "how many items could not be changed").wide().right()
+            .shows(|line| line.operation.failed.into()),
+        Column::new("pending", "how many items were not looked at").wide().right()
+            .shows(|line| line.operation.pending.into()),
+        Column::new("error", "what went wrong").wide()
+            .shows(|line| line.operation.error.clone().into()),
+        Column::new("settled_at", "when it ended").wide()
+            .shows(|line| line.operation.settled_at.into()),
+        Column::new("os_user", "the OS user").wide()
+            .shows(|line| line.operation.os_user.clone().into()),
+        Column::new("host", "the host that it was done from").wide()
+            .shows(|line| line.operation.host.clone().into()),
+        Column::new("database_role", "the database role").wide()
+            .shows(|line| line.operation.database_role.clone().into()),
+        Column::new("tool_version", "the version of this program").wide()
+            .shows(|line| line.operation.tool_version.clone().into()),
+        Column::new("era", "the era of the service's schema").wide()
+            .shows(|line| line.operation.era.clone().into()),
+        Column::new("undone", "how many of the changed items were taken back since; null: none").wide().right()
+            .shows(|line| line.operation.undone.into()),
+        Column::new("details", "why, whether it still holds, and how to see more").drawn()
+            .shows(|line| line.with_details.then(|| details(&line.operation)).into()),
     ],
     id: "operation_id",
     shape: Shape::Advice,

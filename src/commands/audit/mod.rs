@@ -1,4 +1,4 @@
-//! `whizbang audit ..`: who did what to which message, and whether the record of it is whole.
+//! `whizbang audit ..`: who did what to which message, and whether that record is intact.
 
 pub mod changes;
 pub mod export;
@@ -27,10 +27,6 @@ pub enum Command {
 }
 
 impl Command {
-    /// Runs the command.
-    ///
-    /// # Errors
-    /// Whatever the command runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::Export(export) => export.run(context).await,

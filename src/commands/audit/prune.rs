@@ -1,5 +1,6 @@
-//! `whizbang audit prune`: takes the images of rows from the record of operations that ended long ago. What was done to
-//! which message, by whom and why stays, and so does the proof that the record was whole when they went.
+//! `whizbang audit prune`: deletes the row images of old operations.
+//!
+//! The record still says who did what to which message and why, and still proves that it was intact when it was pruned.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,7 +21,7 @@ use crate::settings::LEAST_RETENTION;
 use crate::store::record::retention::{self, Part, PartKey, PrunedPart};
 use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
 
-/// Images and parts of one transaction, so that none is long, and no record of the chain either.
+/// Limits per transaction, which keep both the transaction and its audit record short.
 const IMAGES: i64 = 10_000;
 const PARTS: usize = 100;
 
@@ -41,21 +42,16 @@ pub struct Prune {
     change: ChangeFlags,
 }
 
-/// What would be pruned.
 struct Plan {
     service: String,
-    /// The parts with images that may go, in the order of time, and how many images of each.
+    /// The parts to prune in chronological order, each with its number of deletable images.
     parts: Vec<(Part, i64)>,
-    /// Images that stay, by why.
+    /// The number of images that must be kept, by reason.
     stay: BTreeMap<String, i64>,
 }
 
 impl Prune {
-    /// Prunes the operations of the service, some in each transaction; each transaction is an operation of its own.
-    ///
-    /// # Errors
-    /// Usage (2) without a time, or for less than a day; approval (5); schema (7) without our own schema as this needs it;
-    /// what every change may run into.
+    /// Prunes the service's operations in batches. Each batch is one transaction and is recorded as its own operation.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let why = changes::reason(context, &self.change)?;
         let older_than = match self.older_than {
@@ -73,8 +69,8 @@ impl Prune {
         if older_than < LEAST_RETENTION {
             return Err(Error::usage("copies of rows are kept for at least a day"));
         }
-        context.console.layout().visible(if self.change.dry_run { &PREVIEW } else { &KIND })?;
-        let plan = context.store.read(async |tx| look(tx, older_than).await).await?;
+        context.console.layout().shown(if self.change.dry_run { &PREVIEW } else { &KIND })?;
+        let plan = context.store.read(async |tx| read_plan(tx, older_than).await).await?;
         context.adopt_server_clock();
         let outcomes = planned(&plan.parts);
         let count = outcomes.len();
@@ -108,7 +104,7 @@ impl Prune {
         let actor = context.actor()?;
         let mut done: Vec<PrunedPart> = Vec::new();
         let mut operations = Vec::new();
-        for portion in portions(&plan.parts) {
+        for batch in batches(&plan.parts) {
             let request = Request {
                 operation_id: Uuid::now_v7(),
                 action: Action::Prune,
@@ -118,10 +114,10 @@ impl Prune {
                 selection: json!({"older_than_seconds": older_than.as_secs()}),
                 parameters: json!({"older_than_seconds": older_than.as_secs()}),
                 argv: context.argv.clone(),
-                named: portion.iter().map(|(operation, _)| operation.to_string()).collect(),
+                named: batch.iter().map(|(operation, _)| operation.to_string()).collect(),
             };
             let work = async |tx: &mut AuditedTx<'_>| {
-                let pruned = retention::prune(tx, older_than, &portion).await?;
+                let pruned = retention::prune(tx, older_than, &batch).await?;
                 let outcomes = outcomes_of(&pruned);
                 done.extend(pruned);
                 Ok(outcomes)
@@ -147,8 +143,7 @@ impl Prune {
     }
 }
 
-/// What can be pruned, and what stays.
-async fn look(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
+async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
     let mut plan =
         Plan { service: tx.capabilities().service.clone(), parts: Vec::new(), stay: BTreeMap::new() };
     let mut candidates = Vec::new();
@@ -158,10 +153,10 @@ async fn look(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
             None => candidates.push((part.images, part)),
         }
     }
-    for portion in candidates.chunks(PARTS) {
-        let keys: Vec<PartKey> = portion.iter().map(|(_, part)| part.key()).collect();
+    for batch in candidates.chunks(PARTS) {
+        let keys: Vec<PartKey> = batch.iter().map(|(_, part)| part.key()).collect();
         let needed = retention::needed(tx, &keys).await?;
-        for (images, part) in portion {
+        for (images, part) in batch {
             let kept = needed.get(&part.key()).map_or(0, |items| items.len() as i64);
             if kept > 0 {
                 *plan.stay.entry("their messages wait or are dead".to_owned()).or_default() += kept;
@@ -182,24 +177,24 @@ fn why_it_stays(code: Option<&str>) -> Option<String> {
     })
 }
 
-/// The parts as they are pruned together.
-fn portions(parts: &[(Part, i64)]) -> Vec<Vec<PartKey>> {
-    let mut portions: Vec<Vec<PartKey>> = Vec::new();
+/// Groups the parts into one batch per transaction.
+fn batches(parts: &[(Part, i64)]) -> Vec<Vec<PartKey>> {
+    let mut batches: Vec<Vec<PartKey>> = Vec::new();
     let mut room = 0;
     for (part, images) in parts {
-        match portions.last_mut().filter(|portion| portion.len() < PARTS && *images <= room) {
-            Some(portion) => portion.push(part.key()),
+        match batches.last_mut().filter(|batch| batch.len() < PARTS && *images <= room) {
+            Some(batch) => batch.push(part.key()),
             None => {
-                portions.push(vec![part.key()]);
+                batches.push(vec![part.key()]);
                 room = IMAGES;
             }
         }
         room -= images;
     }
-    portions
+    batches
 }
 
-/// One outcome an operation, as it would be.
+/// Summarizes the plan as one outcome per operation.
 fn planned(parts: &[(Part, i64)]) -> Vec<Outcome> {
     let mut outcomes: Vec<(Outcome, i64)> = Vec::new();
     for (part, images) in parts {
@@ -209,14 +204,14 @@ fn planned(parts: &[(Part, i64)]) -> Vec<Outcome> {
             None => outcomes.push((outcome(named, ItemResult::Pending), *images)),
         }
     }
-    let told = |(outcome, images): (Outcome, i64)| Outcome {
+    let describe = |(outcome, images): (Outcome, i64)| Outcome {
         message: format!("the copies of {images} items would be deleted"),
         ..outcome
     };
-    outcomes.into_iter().map(told).collect()
+    outcomes.into_iter().map(describe).collect()
 }
 
-/// One outcome an operation, as it was.
+/// Summarizes the pruned parts as one outcome per operation.
 fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
     let mut sums: Vec<(Uuid, i64, i64, Option<&str>)> = Vec::new();
     for part in pruned {
@@ -229,7 +224,7 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
             None => sums.push((part.operation_id, part.images, part.kept, refused)),
         }
     }
-    let told = |(operation, images, kept, refused): (Uuid, i64, i64, Option<&str>)| {
+    let describe = |(operation, images, kept, refused): (Uuid, i64, i64, Option<&str>)| {
         let stays = match (why_it_stays(refused), kept) {
             (Some(why), _) => format!("; the others stay: {why}"),
             (None, 0) => String::new(),
@@ -243,7 +238,7 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
             ..outcome(operation.to_string(), result)
         }
     };
-    sums.into_iter().map(told).collect()
+    sums.into_iter().map(describe).collect()
 }
 
 fn outcome(named: String, result: ItemResult) -> Outcome {

@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::changes::changes;
 use crate::changes::second_person;
-use crate::commands::looks::{self, LookFlags, Seen};
+use crate::commands::looks::{self, LookFlags, ViewedMessages};
 use crate::commands::payload::Payload;
 use crate::context::Context;
 use crate::domain::change::Action;
@@ -20,7 +20,7 @@ use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::store::record::audit::{self, Item, Operation, OperationFilter};
 use crate::store::record::bulk;
 use crate::store::record::retention::{self, Pruned};
-use crate::view::{Cell, Column, Kind, Rows, Shape, Summary};
+use crate::view::{Cell, Column, Field, Kind, Rows, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("ids", |arg| arg.help("Operations, or the messages, dead letters or streams that they changed; `-` reads ids from standard input")))]
@@ -47,24 +47,25 @@ pub struct Show {
 }
 
 impl Show {
-    /// Shows the operations that ids name, or that were about the message, dead letter or stream.
-    ///
-    /// # Errors
-    /// Usage when nothing given is an id; schema (7) without our own schema.
+    /// Shows the given operations, or those that touched the given messages, dead letters or streams.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = self.ids.read(context.console)?;
         let mut unknown = named.malformed.clone();
-        let (mut shown, mut more) = (Vec::new(), Vec::new());
+        let mut shown: Vec<RecordedOperation> = Vec::new();
+        let mut more = Vec::new();
         for &id in &named.ids {
             let found = self.find(context, id).await?;
             if found.is_empty() {
                 unknown.push(id.to_string());
             }
-            for (operation, items, pruned, approval) in found {
+            for recorded in found {
+                let operation_id = recorded.operation.operation_id;
                 // Two ids may have been changed by one operation.
-                if !shown.iter().any(|(known, ..): &Recorded| known.operation_id == operation.operation_id) {
-                    more.extend(approval.map(|told| format!("{}: {told}", operation.operation_id)));
-                    shown.push((operation, items, pruned));
+                if !shown.iter().any(|known| known.operation.operation_id == operation_id) {
+                    more.extend(
+                        recorded.approval.as_ref().map(|approval| format!("{operation_id}: {approval}")),
+                    );
+                    shown.push(recorded);
                 }
             }
         }
@@ -74,16 +75,17 @@ impl Show {
         }
         let payload = Payload::new(context, self.raw)?;
         if self.raw {
-            Self::seen(&shown).record(context, &self.look.why(&context.settings)).await;
+            Self::exposed_messages(&shown).record(context, &self.look.why(&context.settings)).await;
         }
-        let changes: Vec<_> = shown.iter().filter(|(it, ..)| it.action != Action::Look.name()).collect();
+        let changes: Vec<_> =
+            shown.iter().map(|it| &it.operation).filter(|it| it.action != Action::Look.name()).collect();
         let undoable = match changes.as_slice() {
-            [(operation, ..)] if can_be_undone(operation) => Some(operation.operation_id),
+            [operation] if can_be_undone(operation) => Some(operation.operation_id),
             _ => None,
         };
-        let rows: Vec<Vec<Cell>> = shown
+        let rows: Vec<OperationRow> = shown
             .into_iter()
-            .map(|(operation, items, pruned)| {
+            .map(|RecordedOperation { operation, items, pruned, .. }| {
                 let asked =
                     if self.results.is_empty() { operation.matched } else { self.matching(&operation) };
                 let hidden = asked.saturating_sub(items.len() as i64);
@@ -100,11 +102,12 @@ impl Show {
                     let (id, images) = (operation.operation_id, pruned.images);
                     more.push(format!("{id}: the rows of {images} items before and after were {pruned}"));
                 }
-                Self::cells(operation, items, pruned, &payload)
+                let items = items.into_iter().map(|item| ItemRow::new(item, &payload)).collect();
+                OperationRow { operation, items, pruned }
             })
             .collect();
         let any_known = !rows.is_empty();
-        let status = context.emit(&KIND, rows, &Summary::new())?;
+        let status = context.emit(&KIND, &rows, &Summary::new())?;
         for note in more {
             context.console.note(&note);
         }
@@ -114,8 +117,7 @@ impl Show {
         Ok(warn_of_unknown(context, status, any_known, &unknown))
     }
 
-    /// The operations, each with how it stood with the second person whom it needed.
-    async fn find(&self, context: &mut Context<'_>, id: Uuid) -> Result<Vec<Found>> {
+    async fn find(&self, context: &mut Context<'_>, id: Uuid) -> Result<Vec<RecordedOperation>> {
         let filter = OperationFilter { target: Some(id), ..OperationFilter::default() };
         let items = if self.message_ids { i64::MAX } else { self.items.into() };
         let (limit, raw) = (self.limit, self.raw);
@@ -130,18 +132,18 @@ impl Show {
                         true => bulk::operation(tx, operation.operation_id).await?,
                         false => None,
                     };
-                    let told = approval.and_then(|operation| second_person::told(&operation, tx.now()));
-                    found.push((operation, items, pruned, told));
+                    let approval = approval.and_then(|operation| second_person::told(&operation, tx.now()));
+                    found.push(RecordedOperation { operation, items, pruned, approval });
                 }
                 Ok(found)
             })
             .await
     }
 
-    /// The messages whose rows are shown as they were.
-    fn seen(shown: &[Recorded]) -> Seen {
-        let mut seen = Seen::default();
-        for (operation, items, _) in shown {
+    /// The messages whose before-images are shown.
+    fn exposed_messages(shown: &[RecordedOperation]) -> ViewedMessages {
+        let mut seen = ViewedMessages::default();
+        for RecordedOperation { operation, items, .. } in shown {
             for item in items.iter().filter(|item| item.before.is_some()) {
                 seen.add(&operation.service, item.message_id.into_iter().chain(item.dead_letter_id));
             }
@@ -149,7 +151,7 @@ impl Show {
         seen
     }
 
-    /// How many items of an operation ended as was asked for.
+    /// Counts the items that match `--result`.
     fn matching(&self, operation: &Operation) -> i64 {
         let Operation { done, skipped, failed, pending, .. } = operation;
         let counts = [("done", done), ("skipped", skipped), ("failed", failed), ("pending", pending)];
@@ -159,69 +161,38 @@ impl Show {
             .map(|(_, count)| **count)
             .sum()
     }
+}
 
-    fn cells(operation: Operation, items: Vec<Item>, pruned: Option<Pruned>, payload: &Payload) -> Vec<Cell> {
-        let rows = items.into_iter().map(|item| Self::item(item, payload)).collect();
-        vec![
-            operation.operation_id.into(),
-            operation.action.into(),
-            operation.state.into(),
-            operation.service.into(),
-            operation.reason.into(),
-            operation.ticket.into(),
-            operation.actor.into(),
-            operation.os_user.into(),
-            operation.host.into(),
-            operation.database_role.into(),
-            operation.started_at.into(),
-            operation.settled_at.into(),
-            operation.matched.into(),
-            operation.done.into(),
-            operation.skipped.into(),
-            operation.failed.into(),
-            operation.pending.into(),
-            operation.error.into(),
-            operation.glass_broken_at.into(),
-            command_line(&operation.argv).into(),
-            json(operation.selection),
-            json(operation.parameters),
-            operation.tool_version.into(),
-            operation.era.into(),
-            pruned.map(|pruned| pruned.pruned_at).into(),
-            pruned.map(|pruned| pruned.pruned_by).into(),
-            Cell::Rows(Rows { columns: ITEM, rows }),
-            operation.undone.into(),
-        ]
-    }
+struct RecordedOperation {
+    operation: Operation,
+    items: Vec<Item>,
+    pruned: Option<Pruned>,
+    /// Describes the approval by a second person, if one was needed.
+    approval: Option<String>,
+}
 
-    fn item(mut item: Item, payload: &Payload) -> Vec<Cell> {
+pub struct OperationRow {
+    operation: Operation,
+    items: Vec<ItemRow>,
+    pruned: Option<Pruned>,
+}
+
+/// An item whose images are safe to print. The changes are worked out first, because redaction would hide some.
+struct ItemRow {
+    item: Item,
+    changes: Vec<String>,
+}
+
+impl ItemRow {
+    fn new(mut item: Item, payload: &Payload) -> Self {
         let changes = changes(item.before.as_ref(), item.after.as_ref(), |column| payload.shown(column));
         for image in [&mut item.before, &mut item.after].into_iter().flatten() {
             *image = payload.shown(image);
         }
-        vec![
-            item.named.into(),
-            item.result.into(),
-            item.code.into(),
-            item.message.into(),
-            Cell::List(changes),
-            item.source_table.into(),
-            item.message_id.into(),
-            item.dead_letter_id.into(),
-            item.stream_id.into(),
-            item.before.filter(|image| !image.is_null()).into(),
-            item.after.filter(|image| !image.is_null()).into(),
-        ]
+        Self { item, changes }
     }
 }
 
-/// An operation, its items, that images of theirs were pruned, and how it stood with a second person.
-type Found = (Operation, Vec<Item>, Option<Pruned>, Option<String>);
-
-/// An operation, its items, and that images of theirs were pruned.
-type Recorded = (Operation, Vec<Item>, Option<Pruned>);
-
-/// Whether there is something that `undo` can take back.
 fn can_be_undone(operation: &Operation) -> bool {
     let action = Action::ALL.iter().find(|action| action.name() == operation.action);
     action.is_some_and(|action| action.can_be_undone())
@@ -229,8 +200,8 @@ fn can_be_undone(operation: &Operation) -> bool {
         && operation.done > operation.undone.unwrap_or_default()
 }
 
-fn print_message_ids(context: &mut Context<'_>, shown: &[Recorded]) -> Result<()> {
-    let changed = shown.iter().flat_map(|(_, items, _)| items).filter(|item| item.result == "done");
+fn print_message_ids(context: &mut Context<'_>, shown: &[RecordedOperation]) -> Result<()> {
+    let changed = shown.iter().flat_map(|recorded| &recorded.items).filter(|item| item.result == "done");
     let ids: BTreeSet<Uuid> = changed.filter_map(|item| item.message_id).collect();
     context.console.print(&ids.iter().map(|id| format!("{id}\n")).collect::<String>())
 }
@@ -250,11 +221,11 @@ fn warn_of_unknown(
     status_of_shown(status, any_known, !unknown.is_empty())
 }
 
-fn json(value: Value) -> Cell {
-    if value.as_object().is_some_and(Map::is_empty) { Cell::None } else { Cell::Json(value) }
+fn json(value: &Value) -> Cell {
+    if value.as_object().is_some_and(Map::is_empty) { Cell::None } else { Cell::Json(value.clone()) }
 }
 
-/// The words as a shell takes them.
+/// Joins the arguments, quoted for a shell.
 fn command_line(argv: &[String]) -> String {
     let plain = |c: char| c.is_alphanumeric() || "-_./:=,@%+".contains(c);
     let quoted: Vec<String> = argv
@@ -267,60 +238,88 @@ fn command_line(argv: &[String]) -> String {
     quoted.join(" ")
 }
 
-const ITEM: &[Column] = &[
-    Column::new("id", "the id as it was given").whole(),
-    Column::new("result", "done, skipped, failed or pending"),
-    Column::new("code", "why it was not changed: a word for scripts"),
-    Column::new("message", "what was done, or why not").whole(),
-    Column::new("changes", "the columns that changed: before → after").whole(),
-    Column::new("table", "outbox, inbox, perspective or broker"),
-    Column::new("message_id", "the message (event_work_id of a perspective event)").wide(),
-    Column::new("dead_letter_id", "the dead letter").wide(),
-    Column::new("stream_id", "the stream").wide(),
-    Column::new("before", "the row as it was, without bodies and redacted unless --raw").wide(),
-    Column::new("after", "what describes the row afterwards").wide(),
+const ITEM: &[Field<ItemRow>] = &[
+    Column::new("id", "the id as it was given").whole().shows(|row| row.item.named.clone().into()),
+    Column::new("result", "done, skipped, failed or pending").shows(|row| row.item.result.clone().into()),
+    Column::new("code", "why it was not changed: a word for scripts")
+        .shows(|row| row.item.code.clone().into()),
+    Column::new("message", "what was done, or why not").whole().shows(|row| row.item.message.clone().into()),
+    Column::new("changes", "the columns that changed: before → after")
+        .whole()
+        .shows(|row| row.changes.clone().into()),
+    Column::new("table", "outbox, inbox, perspective or broker")
+        .shows(|row| row.item.source_table.clone().into()),
+    Column::new("message_id", "the message (event_work_id of a perspective event)")
+        .wide()
+        .shows(|row| row.item.message_id.into()),
+    Column::new("dead_letter_id", "the dead letter").wide().shows(|row| row.item.dead_letter_id.into()),
+    Column::new("stream_id", "the stream").wide().shows(|row| row.item.stream_id.into()),
+    Column::new("before", "the row as it was, without bodies and redacted unless --raw")
+        .wide()
+        .shows(|row| row.item.before.clone().filter(|image| !image.is_null()).into()),
+    Column::new("after", "what describes the row afterwards")
+        .wide()
+        .shows(|row| row.item.after.clone().filter(|image| !image.is_null()).into()),
 ];
 
-/// The report of `audit show`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<OperationRow> = Kind {
     name: "operation",
     version: 1,
     doc: "One operation with what it did to each item",
     columns: &[
-        Column::new("operation_id", "the operation"),
-        Column::new("action", "what was done"),
-        Column::new("state", "settled (it ended), refused (nothing was changed), failed or running"),
-        Column::new("service", "the schema of the service"),
-        Column::new("reason", "why"),
-        Column::new("ticket", "the ticket of the incident"),
-        Column::new("actor", "who did it"),
-        Column::new("os_user", "the OS user").wide(),
-        Column::new("host", "the host that it was done from").wide(),
-        Column::new("database_role", "the database role").wide(),
-        Column::new("started_at", "when it began"),
-        Column::new("settled_at", "when it ended").wide(),
-        Column::new("matched", "how many items it was about: done + skipped + failed + pending"),
-        Column::new("done", "how many items were changed"),
-        Column::new("skipped", "how many items were left alone because of their state"),
-        Column::new("failed", "how many items could not be changed"),
-        Column::new("pending", "how many items were not looked at"),
-        Column::new("error", "what went wrong"),
+        Column::new("operation_id", "the operation").shows(|row| row.operation.operation_id.into()),
+        Column::new("action", "what was done").shows(|row| row.operation.action.clone().into()),
+        Column::new("state", "settled (it ended), refused (nothing was changed), failed or running")
+            .shows(|row| row.operation.state.clone().into()),
+        Column::new("service", "the schema of the service").shows(|row| row.operation.service.clone().into()),
+        Column::new("reason", "why").shows(|row| row.operation.reason.clone().into()),
+        Column::new("ticket", "the ticket of the incident").shows(|row| row.operation.ticket.clone().into()),
+        Column::new("actor", "who did it").shows(|row| row.operation.actor.clone().into()),
+        Column::new("os_user", "the OS user").wide().shows(|row| row.operation.os_user.clone().into()),
+        Column::new("host", "the host that it was done from")
+            .wide()
+            .shows(|row| row.operation.host.clone().into()),
+        Column::new("database_role", "the database role")
+            .wide()
+            .shows(|row| row.operation.database_role.clone().into()),
+        Column::new("started_at", "when it began").shows(|row| row.operation.started_at.into()),
+        Column::new("settled_at", "when it ended").wide().shows(|row| row.operation.settled_at.into()),
+        Column::new("matched", "how many items it was about: done + skipped + failed + pending")
+            .shows(|row| row.operation.matched.into()),
+        Column::new("done", "how many items were changed").shows(|row| row.operation.done.into()),
+        Column::new("skipped", "how many items were left alone because of their state")
+            .shows(|row| row.operation.skipped.into()),
+        Column::new("failed", "how many items could not be changed").shows(|row| row.operation.failed.into()),
+        Column::new("pending", "how many items were not looked at").shows(|row| row.operation.pending.into()),
+        Column::new("error", "what went wrong").shows(|row| row.operation.error.clone().into()),
         Column::new(
             "glass_broken_at",
             "when somebody went on without the approval of a second person that it needed",
-        ),
-        Column::new("command", "the command line, without secrets"),
-        Column::new("selection", "what was selected").wide(),
-        Column::new("parameters", "the options that changed what was done").wide(),
-        Column::new("tool_version", "the version of this program").wide(),
-        Column::new("era", "the era of the service's schema").wide(),
+        )
+        .shows(|row| row.operation.glass_broken_at.into()),
+        Column::new("command", "the command line, without secrets")
+            .shows(|row| command_line(&row.operation.argv).into()),
+        Column::new("selection", "what was selected").wide().shows(|row| json(&row.operation.selection)),
+        Column::new("parameters", "the options that changed what was done")
+            .wide()
+            .shows(|row| json(&row.operation.parameters)),
+        Column::new("tool_version", "the version of this program")
+            .wide()
+            .shows(|row| row.operation.tool_version.clone().into()),
+        Column::new("era", "the era of the service's schema")
+            .wide()
+            .shows(|row| row.operation.era.clone().into()),
         Column::new(
             "pruned_at",
             "when the copies of rows were last deleted from the record: before and after are null since",
-        ),
-        Column::new("pruned_by", "the operation that deleted them"),
-        Column::nested("items", "what became of each item", ITEM),
-        Column::new("undone", "how many of the changed items were taken back since; null: none"),
+        )
+        .shows(|row| row.pruned.map(|pruned| pruned.pruned_at).into()),
+        Column::new("pruned_by", "the operation that deleted them")
+            .shows(|row| row.pruned.map(|pruned| pruned.pruned_by).into()),
+        Column::nested("items", "what became of each item", &ITEM)
+            .shows(|row| Rows::of(ITEM, &row.items).into()),
+        Column::new("undone", "how many of the changed items were taken back since; null: none")
+            .shows(|row| row.operation.undone.into()),
     ],
     id: "operation_id",
     shape: Shape::Record,

@@ -1,4 +1,4 @@
-//! `whizbang audit verify`: recomputes the chain, record by record, and compares it with what is there.
+//! `whizbang audit verify`: recomputes the hash chain and compares each record with the data it describes.
 
 use clap::Args;
 use uuid::Uuid;
@@ -11,45 +11,42 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::Store;
 use crate::store::record::audit::{self, Difference, Record};
 use crate::ui::Progress;
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::view::{Column, Kind, Shape, Summary};
 
-/// Records that are read at once: their bodies may be long.
+/// Records per query. This is small because record bodies can be long.
 const CHUNK: i64 = 100;
 
 #[derive(Args, Clone, Debug)]
 pub struct Verify {}
 
-/// What is wrong, and where.
-struct Broken {
-    /// The record; none for an operation without one.
+struct Alteration {
+    /// `None` if the problem is not in a record, such as an operation that was never recorded.
     sequence: Option<i64>,
     operation_id: Option<Uuid>,
     code: String,
     problem: String,
 }
 
-/// The records that were found whole.
+/// The records verified so far.
 #[derive(Default)]
-struct Whole {
+struct VerifiedRecords {
     count: i64,
     first: Option<(i64, Instant)>,
     last: Option<(i64, Instant)>,
 }
 
 impl Verify {
-    /// Verifies the audit as it was when the command began.
-    ///
-    /// # Errors
-    /// Failed (1) when it is broken; schema (7) without our own schema.
+    /// Verifies the audit as it was when the command began, and exits with 1 if it was altered.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let mut whole = Whole::default();
+        let mut verified = VerifiedRecords::default();
         let progress = context.console.progress("verifying records", None);
-        let broken = verify(&mut context.store, &mut whole, &progress).await?;
+        let broken = verify(&mut context.store, &mut verified, &progress).await?;
         drop(progress);
-        context.emit(&KIND, vec![cells(&whole, broken.as_ref())], &Summary::new())?;
-        match broken {
+        let verification = Verification { verified, broken };
+        context.emit(&KIND, std::slice::from_ref(&verification), &Summary::new())?;
+        match verification.broken {
             None => Ok(ExitStatus::Ok),
-            Some(Broken { sequence, operation_id, problem, .. }) => {
+            Some(Alteration { sequence, operation_id, problem, .. }) => {
                 let place = match (sequence, operation_id) {
                     (Some(sequence), Some(operation)) => format!("record {sequence} (operation {operation})"),
                     (Some(sequence), None) => format!("record {sequence}"),
@@ -66,9 +63,13 @@ impl Verify {
     }
 }
 
-async fn verify(store: &mut Store, whole: &mut Whole, progress: &Progress) -> Result<Option<Broken>> {
+async fn verify(
+    store: &mut Store,
+    verified: &mut VerifiedRecords,
+    progress: &Progress,
+) -> Result<Option<Alteration>> {
     let Some(head) = store.read_bare(async |tx| audit::head(tx).await).await? else {
-        return Ok(Some(Broken {
+        return Ok(Some(Alteration {
             sequence: None,
             operation_id: None,
             code: Break::Head.code().to_owned(),
@@ -80,7 +81,7 @@ async fn verify(store: &mut Store, whole: &mut Whole, progress: &Progress) -> Re
     let mut chain = Chain::default();
     let mut broken = None;
     while broken.is_none() {
-        // What was added since the head was read is left to the next verification.
+        // Records added after the head was read are left to the next verification.
         let read =
             store.read_bare(async |tx| audit::records(tx, chain.sequence(), None, CHUNK).await).await?;
         let records: Vec<Record> =
@@ -88,16 +89,18 @@ async fn verify(store: &mut Store, whole: &mut Whole, progress: &Progress) -> Re
         if records.is_empty() {
             break;
         }
-        broken = follow(&mut chain, &records, whole);
-        progress.set(whole.count.unsigned_abs());
+        broken = follow(&mut chain, &records, verified);
+        progress.set(verified.count.unsigned_abs());
     }
-    // What is pruned is proved by records that come later, so the chain is followed first.
-    let right = broken.is_some().then_some(chain.sequence());
+    // Later records vouch for pruned images, so the chain must be verified before the contents.
+    let valid_up_to = broken.is_some().then_some(chain.sequence());
     progress.begin(chain.sequence().unsigned_abs());
     progress.say("step 2 of 2");
     for first in (1..=chain.sequence()).step_by(CHUNK as usize) {
         let range = (first, chain.sequence().min(first + CHUNK - 1));
-        if let Some(found) = store.read_bare(async |tx| audit::difference(tx, range, right).await).await? {
+        if let Some(found) =
+            store.read_bare(async |tx| audit::difference(tx, range, valid_up_to).await).await?
+        {
             return Ok(Some(broken_content(found)));
         }
         progress.set(range.1.unsigned_abs());
@@ -115,7 +118,7 @@ async fn verify(store: &mut Store, whole: &mut Whole, progress: &Progress) -> Re
         return Ok(Some(broken_link(sequence, found, None)));
     }
     let unrecorded = store.read_bare(async |tx| audit::unrecorded(tx).await).await?;
-    Ok(unrecorded.map(|operation| Broken {
+    Ok(unrecorded.map(|operation| Alteration {
         sequence: None,
         operation_id: Some(operation),
         code: "unrecorded".to_owned(),
@@ -123,24 +126,23 @@ async fn verify(store: &mut Store, whole: &mut Whole, progress: &Progress) -> Re
     }))
 }
 
-/// Follows the chain through the records that come next, and counts those that are right. Gives what is wrong with the
-/// first that is not.
-fn follow(chain: &mut Chain, records: &[Record], whole: &mut Whole) -> Option<Broken> {
+/// Extends the chain with `records`, counting the valid ones. Returns the first broken link.
+fn follow(chain: &mut Chain, records: &[Record], verified: &mut VerifiedRecords) -> Option<Alteration> {
     for record in records {
         if let Err((sequence, found)) = chain.follow(&record.link()) {
             let operation = (record.sequence == sequence).then_some(record.operation_id);
             return Some(broken_link(sequence, found, operation));
         }
         let place = (record.sequence, record.recorded_at);
-        whole.first.get_or_insert(place);
-        whole.last = Some(place);
-        whole.count += 1;
+        verified.first.get_or_insert(place);
+        verified.last = Some(place);
+        verified.count += 1;
     }
     None
 }
 
-fn broken_link(sequence: i64, found: Break, operation_id: Option<Uuid>) -> Broken {
-    Broken {
+fn broken_link(sequence: i64, found: Break, operation_id: Option<Uuid>) -> Alteration {
+    Alteration {
         sequence: Some(sequence),
         operation_id,
         code: found.code().to_owned(),
@@ -148,7 +150,7 @@ fn broken_link(sequence: i64, found: Break, operation_id: Option<Uuid>) -> Broke
     }
 }
 
-fn broken_content(difference: Difference) -> Broken {
+fn broken_content(difference: Difference) -> Alteration {
     let problem = match difference.code.as_str() {
         "columns" => "its columns differ from its text".to_owned(),
         "operation-missing" => "its operation is missing".to_owned(),
@@ -158,7 +160,7 @@ fn broken_content(difference: Difference) -> Broken {
             difference.columns.as_deref().unwrap_or("an unknown column")
         ),
     };
-    Broken {
+    Alteration {
         sequence: Some(difference.sequence),
         operation_id: Some(difference.operation_id),
         code: difference.code,
@@ -166,40 +168,39 @@ fn broken_content(difference: Difference) -> Broken {
     }
 }
 
-fn cells(whole: &Whole, broken: Option<&Broken>) -> Vec<Cell> {
-    vec![
-        if broken.is_some() { "broken" } else { "whole" }.into(),
-        whole.count.into(),
-        whole.first.map(|(sequence, _)| sequence).into(),
-        whole.last.map(|(sequence, _)| sequence).into(),
-        whole.first.map(|(_, time)| time).into(),
-        whole.last.map(|(_, time)| time).into(),
-        broken.and_then(|broken| broken.sequence).into(),
-        broken.and_then(|broken| broken.operation_id).into(),
-        broken.map(|broken| broken.code.clone()).into(),
-        broken.map(|broken| broken.problem.clone()).into(),
-    ]
+pub struct Verification {
+    verified: VerifiedRecords,
+    broken: Option<Alteration>,
 }
 
-/// The report of `audit verify`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<Verification> = Kind {
     name: "audit-verification",
     version: 1,
     doc: "Whether somebody altered the record",
     columns: &[
-        Column::new("result", "whole (nobody altered it) or broken"),
-        Column::new("records", "how many records were checked"),
-        Column::new("first", "the first of them"),
-        Column::new("last", "the last of them"),
-        Column::new("first_recorded_at", "when the first was written"),
-        Column::new("last_recorded_at", "when the last was written"),
-        Column::new("broken_record", "the first record that was altered"),
-        Column::new("operation_id", "the operation that this record is about, where that is known"),
+        Column::new("result", "whole (nobody altered it) or broken")
+            .shows(|row| row.broken.as_ref().map_or("whole", |_| "broken").into()),
+        Column::new("records", "how many records were checked")
+            .shows(|row| row.verified.count.into()),
+        Column::new("first", "the first of them")
+            .shows(|row| row.verified.first.map(|(sequence, _)| sequence).into()),
+        Column::new("last", "the last of them")
+            .shows(|row| row.verified.last.map(|(sequence, _)| sequence).into()),
+        Column::new("first_recorded_at", "when the first was written")
+            .shows(|row| row.verified.first.map(|(_, time)| time).into()),
+        Column::new("last_recorded_at", "when the last was written")
+            .shows(|row| row.verified.last.map(|(_, time)| time).into()),
+        Column::new("broken_record", "the first record that was altered")
+            .shows(|row| row.broken.as_ref().and_then(|broken| broken.sequence).into()),
+        Column::new("operation_id", "the operation that this record is about, where that is known")
+            .shows(|row| row.broken.as_ref().and_then(|broken| broken.operation_id).into()),
         Column::new(
             "code",
             "record-missing, previous-hash, hash, body, head, columns, operation-missing, operation, items or unrecorded",
-        ),
-        Column::new("problem", "what is wrong with it"),
+        )
+        .shows(|row| row.broken.as_ref().map(|broken| broken.code.clone()).into()),
+        Column::new("problem", "what is wrong with it")
+            .shows(|row| row.broken.as_ref().map(|broken| broken.problem.clone()).into()),
     ],
     id: "operation_id",
     shape: Shape::Record,

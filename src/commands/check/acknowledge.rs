@@ -1,5 +1,6 @@
-//! `whizbang check --ack`: silences one check until a time, while it does not get worse. Its record is all there is of
-//! it, so nothing can be silenced without one.
+//! `whizbang check --ack`: silences one check until a given time, unless it gets worse.
+//!
+//! An acknowledgement exists only as its audit record, so nothing can be silenced without leaving one.
 
 use clap::Args;
 use serde_json::json;
@@ -17,7 +18,6 @@ use crate::flags::moment::Moment;
 use crate::flags::reason::{ActionReason, ChangeFlags};
 use crate::store::{Mode, Request};
 
-// The flags of an acknowledgement.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Acknowledge")]
 pub(super) struct Flags {
@@ -39,16 +39,12 @@ pub(super) struct Flags {
 }
 
 impl Flags {
-    /// The check that it is about.
     pub fn name(&self) -> Option<&str> {
         self.ack.as_deref()
     }
 
-    /// What is to be done, if anything.
-    ///
-    /// # Errors
-    /// Usage without a reason, or for what is no time.
-    pub fn acknowledging(&self, context: &Context<'_>) -> Result<Option<Acknowledging>> {
+    /// Validates the flags. Returns `None` without `--ack`.
+    pub fn ack_request(&self, context: &Context<'_>) -> Result<Option<AckRequest>> {
         if self.ack.is_none() {
             return Ok(None);
         }
@@ -64,22 +60,18 @@ impl Flags {
         let why = crate::changes::reason(context, &flags)?;
         context.store.scope().single()?;
         let until = Moment::new("--until", self.until.clone(), "give a time to come, such as +4h")?;
-        Ok(Some(Acknowledging { until, why, dry_run: self.dry_run }))
+        Ok(Some(AckRequest { until, why, dry_run: self.dry_run }))
     }
 }
 
-/// An acknowledgement that is to be made.
-pub(super) struct Acknowledging {
+pub(super) struct AckRequest {
     until: Moment,
     why: ActionReason,
     dry_run: bool,
 }
 
-impl Acknowledging {
-    /// Records it, without asking: it changes no row of the service, and ends by itself.
-    ///
-    /// # Errors
-    /// Conflict (6) where there is nothing to silence; what the store runs into.
+impl AckRequest {
+    /// Records the acknowledgement. It needs no confirmation because it changes no service row and expires by itself.
     pub async fn run(self, context: &mut Context<'_>, finding: &Finding) -> Result<ExitStatus> {
         let now = context.store.server_now().unwrap_or_else(|| context.now());
         let until = self.until.fix(now)?.ok_or_else(|| Error::bug("an acknowledgement has no end"))?;

@@ -1,18 +1,18 @@
-//! `whizbang check`: answers a monitoring system, by the guidelines of the Monitoring Plugins.
+//! `whizbang check`: reports to a monitoring system, following the Monitoring Plugins guidelines.
 //!
-//! A check is a file in `looks`, with one line in the table there. It says what it measures and which ranges hold
-//! unless others are given; everything else is here, once.
+//! To add a check, write a file in `probes` and list it in `PROBES`. It defines only its measures and their default
+//! ranges; everything else is shared.
 
 mod acknowledge;
+mod cache;
 mod judge;
-mod looks;
+mod probes;
 mod report;
 mod round;
 mod run;
-mod sight;
 
+pub(super) use cache::{Cached, CheckOptions};
 pub(super) use judge::Finding;
 pub use report::{KIND, unknown};
-pub(super) use round::{Round, everything};
+pub(super) use round::{Round, run_all_checks};
 pub use run::Check;
-pub(super) use sight::{How, Once};

@@ -1,4 +1,4 @@
-//! The answer: one line with performance data and longer lines below it, or a report like any other.
+//! The output of `check`: a status line with performance data followed by details, or an ordinary report.
 
 use std::cmp::Reverse;
 
@@ -10,12 +10,9 @@ use crate::domain::check::{Measured, Range, State, perfdata, plain};
 use crate::domain::printed::Command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::ui::Console;
-use crate::view::{Cell, Column, Format, Kind, Rows, Shape, Summary};
+use crate::view::{Column, Field, Format, Kind, Rows, Shape, Summary};
 
-/// Prints how the checks stand; gives the exit code of the worst.
-///
-/// # Errors
-/// Output (74).
+/// Prints the findings and returns the exit code of the worst.
 pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {
     let worst = findings.iter().map(Finding::counts_as).max().unwrap_or_default();
     if context.console.layout().format == Format::Table {
@@ -23,8 +20,7 @@ pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Resul
         context.console.print(&text)?;
     } else {
         let summary = summary(worst, &findings);
-        let rows = findings.into_iter().map(cells).collect();
-        context.emit(&KIND, rows, &summary)?;
+        context.emit(&KIND, &findings, &summary)?;
     }
     Ok(status(worst))
 }
@@ -38,7 +34,8 @@ fn status(state: State) -> ExitStatus {
     }
 }
 
-/// Answers for what kept the command from looking: UNKNOWN, but where the server could not be reached in time `unreachable`.
+/// Reports an error that prevented all checks: as `unreachable` for connection failures and timeouts, otherwise as
+/// UNKNOWN.
 pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> ExitStatus {
     let state = match error.status() {
         ExitStatus::Unavailable | ExitStatus::Timeout => unreachable,
@@ -47,7 +44,7 @@ pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> Exit
     if console.layout().format == Format::Table {
         let hints: String = error.hints().iter().map(|hint| format!("{}\n", plain(hint))).collect();
         let text = format!("WHIZBANG {}: {}\n{hints}", state.name(), plain(&error.with_causes()));
-        // Who cannot be told gets the exit code.
+        // If printing fails, the exit code still carries the state.
         let _ = console.print(&text);
     } else {
         console.error(error);
@@ -63,7 +60,7 @@ fn text(context: &Context<'_>, worst: State, mut findings: Vec<Finding>) -> Stri
     let first = match findings.as_slice() {
         [only] => line(only, several),
         [first, ..] if worst != State::Ok => {
-            format!("{}; {}{}", tally(&findings), told(first, several), shown_by(first))
+            format!("{}; {}{}", tally(&findings), describe(first, several), command_suffix(first))
         }
         _ => tally(&findings),
     };
@@ -71,7 +68,7 @@ fn text(context: &Context<'_>, worst: State, mut findings: Vec<Finding>) -> Stri
     format!("WHIZBANG {}: {first} | {}\n{rest}", worst.name(), perfdata(&numbers))
 }
 
-/// The numbers of a check, labelled with the service where there are several.
+/// A check's measurements, prefixed with the service if there are several services.
 fn labelled(finding: &Finding, several: bool) -> Vec<Measured> {
     let label = |one: &Measured| match several {
         true => format!("{}/{}", finding.service, one.label),
@@ -85,7 +82,7 @@ fn tally(findings: &[Finding]) -> String {
     let count = |state: State| {
         findings.iter().filter(|finding| finding.acknowledged.is_none() && finding.state == state).count()
     };
-    let mut told: Vec<String> = State::ALL
+    let mut parts: Vec<String> = State::ALL
         .into_iter()
         .rev()
         .filter(|state| count(*state) > 0)
@@ -93,21 +90,21 @@ fn tally(findings: &[Finding]) -> String {
         .collect();
     let acknowledged = findings.iter().filter(|finding| finding.acknowledged.is_some()).count();
     if acknowledged > 0 {
-        told.push(format!("{acknowledged} acknowledged"));
+        parts.push(format!("{acknowledged} acknowledged"));
     }
-    told.join(", ")
+    parts.join(", ")
 }
 
 /// `poison WARNING: 3 poison candidates ..: whizbang poison list`.
 fn line(finding: &Finding, several: bool) -> String {
-    let told = told(finding, several);
+    let text = describe(finding, several);
     match finding.state {
-        State::Ok => told,
-        _ => format!("{told}{}", shown_by(finding)),
+        State::Ok => text,
+        _ => format!("{text}{}", command_suffix(finding)),
     }
 }
 
-fn told(finding: &Finding, several: bool) -> String {
+fn describe(finding: &Finding, several: bool) -> String {
     let service = if several { format!("{} ", plain(&finding.service)) } else { String::new() };
     let acknowledged = finding.acknowledged.as_ref().map(|(by, known)| {
         format!(" (acknowledged by {} until {}: {})", plain(&by.actor), known.until, plain(&by.reason))
@@ -117,7 +114,7 @@ fn told(finding: &Finding, several: bool) -> String {
 }
 
 /// The command comes last, where it can be copied.
-fn shown_by(finding: &Finding) -> String {
+fn command_suffix(finding: &Finding) -> String {
     format!(": {}", plain(&command(finding)))
 }
 
@@ -137,62 +134,48 @@ fn summary(worst: State, findings: &[Finding]) -> Summary {
     summary
 }
 
-fn cells(finding: Finding) -> Vec<Cell> {
-    let command = command(&finding);
-    let (by, known) = finding.acknowledged.unzip();
-    let measures = finding.measured.into_iter().map(measure).collect();
-    vec![
-        finding.service.into(),
-        finding.name.into(),
-        finding.state.word().into(),
-        finding.message.into(),
-        command.into(),
-        by.as_ref().map(|by| by.actor.clone()).into(),
-        known.map(|known| known.until).into(),
-        by.map(|by| by.reason).into(),
-        Rows { columns: MEASURES, rows: measures }.into(),
-    ]
+#[allow(clippy::cast_possible_truncation, reason = "a count of rows or seconds")]
+fn whole_number(measured: &Measured) -> Option<i64> {
+    measured.value.number().map(|number| number as i64)
 }
 
-fn measure(measured: Measured) -> Vec<Cell> {
-    let range = |range: &Option<Range>| Cell::from(range.as_ref().map(Range::to_string));
-    #[allow(clippy::cast_possible_truncation, reason = "a count of rows or seconds")]
-    let number = measured.value.number().map(|number| number as i64);
-    let state = measured.state().word();
-    vec![
-        measured.label.into(),
-        number.into(),
-        measured.unit.uom().into(),
-        range(&measured.thresholds.warning),
-        range(&measured.thresholds.critical),
-        state.into(),
-    ]
-}
-
-const MEASURES: &[Column] = &[
-    Column::new("label", "what was measured, as -w and -c name it"),
-    Column::new("value", "the number; null where it is not known").right(),
-    Column::new("unit", "s for seconds, empty for a count"),
-    Column::new("warning", "the range outside of which it is a warning (inside, with @)"),
-    Column::new("critical", "the range outside of which it is critical"),
-    Column::new("state", "ok, warning, unknown or critical"),
+const MEASURES: &[Field<Measured>] = &[
+    Column::new("label", "what was measured, as -w and -c name it")
+        .shows(|measured| measured.label.clone().into()),
+    Column::new("value", "the number; null where it is not known")
+        .right()
+        .shows(|measured| whole_number(measured).into()),
+    Column::new("unit", "s for seconds, empty for a count").shows(|measured| measured.unit.uom().into()),
+    Column::new("warning", "the range outside of which it is a warning (inside, with @)")
+        .shows(|measured| measured.thresholds.warning.as_ref().map(Range::to_string).into()),
+    Column::new("critical", "the range outside of which it is critical")
+        .shows(|measured| measured.thresholds.critical.as_ref().map(Range::to_string).into()),
+    Column::new("state", "ok, warning, unknown or critical").shows(|measured| measured.state().word().into()),
 ];
 
 /// The report of `check` in machine formats.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<Finding> = Kind {
     name: "check",
     version: 1,
     doc: "How one check of one service stands",
     columns: &[
-        Column::service(),
-        Column::new("check", "its name"),
-        Column::new("state", "ok, warning, unknown or critical, whether or not it is acknowledged"),
-        Column::new("message", "what was found, or why nothing was"),
-        Column::new("command", "shows it, or does something about it"),
-        Column::new("acknowledged_by", "who silenced it; null where nobody did, or it got worse since"),
-        Column::new("acknowledged_until", "until when").ahead(),
-        Column::new("acknowledged_reason", "why"),
-        Column::nested("measures", "what was measured", MEASURES),
+        Column::service().shows(|finding| finding.service.clone().into()),
+        Column::new("check", "its name").shows(|finding| finding.name.into()),
+        Column::new("state", "ok, warning, unknown or critical, whether or not it is acknowledged")
+            .shows(|finding| finding.state.word().into()),
+        Column::new("message", "what was found, or why nothing was")
+            .shows(|finding| finding.message.clone().into()),
+        Column::new("command", "shows it, or does something about it")
+            .shows(|finding| command(finding).into()),
+        Column::new("acknowledged_by", "who silenced it; null where nobody did, or it got worse since")
+            .shows(|finding| finding.acknowledged.as_ref().map(|(by, _)| by.actor.clone()).into()),
+        Column::new("acknowledged_until", "until when")
+            .ahead()
+            .shows(|finding| finding.acknowledged.as_ref().map(|(_, terms)| terms.until).into()),
+        Column::new("acknowledged_reason", "why")
+            .shows(|finding| finding.acknowledged.as_ref().map(|(by, _)| by.reason.clone()).into()),
+        Column::nested("measures", "what was measured", &MEASURES)
+            .shows(|finding| Rows::of(MEASURES, &finding.measured).into()),
     ],
     id: "check",
     shape: Shape::Record,

@@ -1,12 +1,12 @@
-//! One round of checks: each service is looked at with each check, in one transaction unless something goes wrong, and in few
-//! messages. What
-//! `check`, `overview`, `watch` and `metrics` say of a service comes from here.
+//! Runs checks against each service, in few round trips and in one transaction unless a check fails.
+//!
+//! `check`, `overview`, `watch` and `metrics` all get their data from here.
 
 use std::collections::VecDeque;
 
-use super::judge::{Finding, Given};
-use super::looks::{LOOKS, Look};
-use super::sight::{How, Sight};
+use super::cache::{CheckOptions, ServiceCache};
+use super::judge::{Finding, ThresholdOverrides};
+use super::probes::{PROBES, Probe};
 use crate::domain::check::State;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
@@ -14,92 +14,85 @@ use crate::store::record::checks;
 use crate::store::{ReadTx, Store};
 
 /// The checks of one service.
-pub(in crate::commands) struct Round {
-    /// The service.
+pub struct Round {
     pub service: String,
-    /// The server's clock as they began.
+    /// The server's time when the round began.
     pub now: Instant,
-    /// What was seen.
-    pub sight: Sight,
-    /// How each check stands.
+    pub cache: ServiceCache,
     pub findings: Vec<Finding>,
-    left: VecDeque<&'static Look>,
-    over: bool,
+    remaining: VecDeque<&'static Probe>,
+    finished: bool,
 }
 
-/// Looks at each service of the scope with every check, each held against the ranges that it has by default.
-///
-/// # Errors
-/// As [`checked`].
-pub(in crate::commands) async fn everything(store: &mut Store, how: &How) -> Result<Vec<Round>> {
-    let looks: Vec<&'static Look> = LOOKS.iter().collect();
-    checked(store, how, &looks, &Given::default()).await
-}
-
-/// Looks at each service of the scope with these checks. What one of them cannot find out is its finding.
-///
-/// # Errors
-/// Whatever keeps it from looking at all.
-pub(super) async fn checked(
+/// Runs every check with its default thresholds on each service in scope.
+pub(in crate::commands) async fn run_all_checks(
     store: &mut Store,
-    how: &How,
-    looks: &[&'static Look],
-    given: &Given,
+    options: &CheckOptions,
+) -> Result<Vec<Round>> {
+    let probes: Vec<&'static Probe> = PROBES.iter().collect();
+    run_checks(store, options, &probes, &ThresholdOverrides::default()).await
+}
+
+/// Runs the given checks on each service in scope. A check that fails becomes an UNKNOWN finding, not an error.
+pub(super) async fn run_checks(
+    store: &mut Store,
+    options: &CheckOptions,
+    probes: &[&'static Probe],
+    overrides: &ThresholdOverrides,
 ) -> Result<Vec<Round>> {
     let begun = store.read_each(async |tx| {
         let mut round = Round {
             service: tx.capabilities().service.clone(),
             now: tx.now(),
-            sight: Sight::new(how.clone()),
+            cache: ServiceCache::new(options.clone()),
             findings: Vec::new(),
-            left: looks.iter().copied().collect(),
-            over: false,
+            remaining: probes.iter().copied().collect(),
+            finished: false,
         };
-        round.ask_ahead(tx).await;
-        round.go_on(tx, given).await;
+        round.prefetch(tx).await;
+        round.run_remaining(tx, overrides).await;
         Ok(round)
     });
     let mut rounds = begun.await?;
     for round in &mut rounds {
         let service = round.service.clone();
-        // What a check ran into may have taken its transaction with it; the others have nothing to do with that.
-        while !round.over {
-            let gone_on = store.read_of(&service, async |tx| {
-                round.go_on(tx, given).await;
+        // A failed check may have aborted the transaction, so the remaining checks get a new one.
+        while !round.finished {
+            let resumed = store.read_of(&service, async |tx| {
+                round.run_remaining(tx, overrides).await;
                 Ok(())
             });
-            gone_on.await?;
+            resumed.await?;
         }
     }
     Ok(rounds)
 }
 
 impl Round {
-    /// Asks all that the checks will ask as far as it does not depend on an answer, in one message.
-    async fn ask_ahead(&self, tx: &mut ReadTx<'_>) {
+    /// Sends all queries that do not depend on another's result in one round trip.
+    async fn prefetch(&self, tx: &mut ReadTx<'_>) {
         let mut questions = vec![checks::ask_acknowledged(tx)];
-        questions.extend(self.left.iter().flat_map(|look| (look.ahead)(tx, &self.sight.how)));
+        questions.extend(self.remaining.iter().flat_map(|probe| (probe.prefetch)(tx, &self.cache.options)));
         tx.foresee(questions).await;
     }
 
-    /// Looks with what is left, to the end or until the transaction ends with what a check runs into. Then what was
-    /// acknowledged is noted.
-    async fn go_on(&mut self, tx: &mut ReadTx<'_>, given: &Given) {
-        while let Some(look) = self.left.pop_front() {
-            let seen = (look.look)(tx, &mut self.sight).await;
-            if seen.as_ref().is_ok_and(|seen| seen.values.is_empty()) {
+    /// Runs the remaining checks, then applies acknowledgements. Returns early if a check aborts the transaction.
+    async fn run_remaining(&mut self, tx: &mut ReadTx<'_>, overrides: &ThresholdOverrides) {
+        while let Some(probe) = self.remaining.pop_front() {
+            let reading = (probe.run)(tx, &mut self.cache).await;
+            if reading.as_ref().is_ok_and(|reading| reading.values.is_empty()) {
                 continue;
             }
-            self.findings.push(Finding::new(&self.service, look, given, seen));
+            self.findings.push(Finding::new(&self.service, probe, overrides, reading));
             if tx.is_broken() {
                 return;
             }
         }
-        self.over = true;
+        self.finished = true;
         if self.findings.iter().any(|finding| finding.state != State::Ok) {
-            // What cannot be read silences nothing.
+            // If the acknowledgements cannot be read, nothing is silenced.
             if let Ok(known) = checks::acknowledged(tx).await {
-                self.findings.iter_mut().for_each(|finding| finding.note(&known, tx.now()));
+                self.findings.iter_mut().for_each(|finding| finding.apply_acknowledgement(&known, tx.now()));
             }
         }
     }

@@ -1,4 +1,4 @@
-//! The command.
+//! The arguments and entry point of `check`.
 
 use std::time::Duration;
 
@@ -6,9 +6,9 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 
 use super::acknowledge;
-use super::judge::{Finding, Given, chosen};
-use super::looks::{LOOKS, Look};
-use super::sight::How;
+use super::cache::CheckOptions;
+use super::judge::{Finding, ThresholdOverrides, chosen};
+use super::probes::{PROBES, Probe};
 use super::{report, round};
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
@@ -45,51 +45,52 @@ pub struct Check {
 }
 
 pub(super) fn names() -> PossibleValuesParser {
-    PossibleValuesParser::new(LOOKS.iter().map(|look| look.name))
+    PossibleValuesParser::new(PROBES.iter().map(|probe| probe.name))
 }
 
 impl Check {
-    /// How long it may take with everything, the goodbye to the server included.
+    /// The time limit for the whole command, including closing the connection.
     pub fn limit(&self) -> Option<Duration> {
         self.seconds.map(|seconds| Duration::from_secs(seconds.into()))
     }
 
-    /// What it answers where the server cannot be reached in time.
+    /// The state to report if the server cannot be reached in time.
     pub fn unreachable(&self) -> State {
         State::from_word(&self.unreachable).unwrap_or(State::Unknown)
     }
 
-    /// Looks, or acknowledges what one check finds.
-    ///
-    /// # Errors
-    /// Whatever keeps it from looking at all; the caller makes UNKNOWN of it.
+    /// Runs the checks or acknowledges one. The caller reports any error as UNKNOWN.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let acknowledged = self.acknowledge.name();
         if acknowledged.is_some() && !self.names.is_empty() {
             return Err(Error::usage("--ack names the one check that it is about; name no others"));
         }
         let names = acknowledged.map_or_else(|| self.names.clone(), |name| vec![name.to_owned()]);
-        let looks = chosen(&names);
-        let given = Given::parse(&looks, &self.warning, &self.critical)?;
-        context.console.layout().visible(&report::KIND)?;
-        if let Some(acknowledging) = self.acknowledge.acknowledging(context)? {
-            let finding = self.look(context, &looks, &given).await?.pop();
+        let probes = chosen(&names);
+        let overrides = ThresholdOverrides::parse(&probes, &self.warning, &self.critical)?;
+        context.console.layout().shown(&report::KIND)?;
+        if let Some(ack_request) = self.acknowledge.ack_request(context)? {
+            let finding = self.findings(context, &probes, &overrides).await?.pop();
             let finding = finding.ok_or_else(|| Error::bug("a check found nothing"))?;
-            return acknowledging.run(context, &finding).await;
+            return ack_request.run(context, &finding).await;
         }
-        let findings = self.look(context, &looks, &given).await?;
+        let findings = self.findings(context, &probes, &overrides).await?;
         report::report(context, findings)
     }
 
-    async fn look(
+    async fn findings(
         &self,
         context: &mut Context<'_>,
-        looks: &[&'static Look],
-        given: &Given,
+        probes: &[&'static Probe],
+        overrides: &ThresholdOverrides,
     ) -> Result<Vec<Finding>> {
-        let named = looks.len() < LOOKS.len();
-        let how = How { new_within: self.new_within, named, ..How::of(context, self.min_attempts) };
-        let rounds = round::checked(&mut context.store, &how, looks, given).await?;
+        let named = probes.len() < PROBES.len();
+        let options = CheckOptions {
+            new_within: self.new_within,
+            named,
+            ..CheckOptions::of(context, self.min_attempts)
+        };
+        let rounds = round::run_checks(&mut context.store, &options, probes, overrides).await?;
         context.adopt_server_clock();
         Ok(rounds.into_iter().flat_map(|round| round.findings).collect())
     }

@@ -1,22 +1,23 @@
-//! Answers a shell that asks what can follow. Whatever is wrong, the answer is short or empty, and never an error: the person
-//! is in the middle of a line.
+//! Answers a shell's completion request.
+//!
+//! The user is in the middle of typing, so a failure yields fewer candidates and never an error.
 
 use std::ffi::OsString;
 
 use clap_complete::engine::{CompletionCandidate, complete};
 
-use super::values::{Asked, with_values};
+use super::values::{Completer, with_values};
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::settings::{Env, SettingsFlags};
 
-/// Columns of a description.
+/// The maximum width of a description.
 const WIDEST: usize = 80;
 
-/// What can follow in the line that `argv` holds, for this shell.
+/// Returns the completions for the command line in `argv`, formatted for `shell`.
 pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) -> String {
     let words: Vec<String> = argv.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
     let Some((cursor, words)) = words.split_first() else { return String::new() };
-    // These hand words over as they were typed.
+    // These shells pass words with their quotes.
     let as_typed = ["bash", "powershell"].contains(&shell);
     let words: Vec<String> =
         words.iter().map(|word| if as_typed { unquoted(word) } else { word.clone() }).collect();
@@ -28,9 +29,9 @@ pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) 
     let begun = before.last().is_some_and(|word| !word.is_empty());
     let last = before.len().saturating_sub(1);
     let folder = env.working_folder().to_owned();
-    let mut program = with_values(program, Asked::new(connection(&words), env));
+    let mut program = with_values(program, Completer::new(connection(&words), env));
     let mut found = complete(&mut program, before, last, Some(&folder)).unwrap_or_default();
-    // Flags are for who begins one, unless there is nothing else.
+    // Offer flags only if the user has started typing one, or there is nothing else.
     let is_flag = |one: &CompletionCandidate| one.get_value().to_string_lossy().starts_with('-');
     if !begun && found.iter().any(|one| !is_flag(one)) {
         found.retain(|one| !is_flag(one));
@@ -45,14 +46,14 @@ fn line(shell: &str, candidate: &CompletionCandidate) -> String {
     let about = escape_terminal(first_line(&about)).into_owned();
     let about = truncate_width(&about, WIDEST);
     let (value, between, about) = match shell {
-        // There a colon parts the two.
+        // In zsh a colon separates the value from its description.
         "zsh" => (value.replace('\\', r"\\").replace(':', r"\:"), ':', about.replace('\\', r"\\")),
         _ => (value.into_owned(), '\t', about.into_owned()),
     };
     if about.is_empty() { format!("{value}\n") } else { format!("{value}{between}{about}\n") }
 }
 
-/// A word as a command gets it, without its quotes.
+/// Removes shell quoting from a word.
 fn unquoted(word: &str) -> String {
     let (mut plain, mut quote) = (String::new(), None);
     let mut characters = word.chars();
@@ -67,11 +68,12 @@ fn unquoted(word: &str) -> String {
     plain
 }
 
-/// The flags of the connection that have a value.
+/// The connection flags that take a value.
 const CONNECTION: [&str; 3] = ["--database-url", "--profile", "--schema"];
 
-/// Takes them and their values out, but for the value that is being typed: the engine takes a value for a command of that name,
-/// as in `--profile demo`.
+/// Removes the connection flags and their values, except for a value that is being typed.
+///
+/// The completion engine would otherwise mistake the value in `--profile demo` for the subcommand.
 fn leave_out_connection(words: &mut Vec<OsString>) {
     let mut at = 0;
     while at + 2 < words.len() {
@@ -82,7 +84,7 @@ fn leave_out_connection(words: &mut Vec<OsString>) {
     }
 }
 
-/// The flags of the connection, wherever they stand in a line that is not finished.
+/// Extracts the connection flags from anywhere in an unfinished command line.
 fn connection(words: &[String]) -> SettingsFlags {
     let mut flags = SettingsFlags::default();
     let mut words = words.iter().map(String::as_str);

@@ -1,8 +1,8 @@
-//! `whizbang completions`: what shells complete. The scripts are a few lines that ask the program for each word; so they stay
-//! right when it is upgraded.
+//! `whizbang completions`: shell completion. The scripts only call back into the program, so they stay correct after
+//! upgrades.
 //!
-//! A shell asks with [`ASKS_FOR_COMPLETIONS`](crate::settings::ASKS_FOR_COMPLETIONS) in the environment and the command line as arguments: the number of words up to the cursor, these
-//! words, and what stands behind them. Each line of the answer is a word that can follow, and what it means.
+//! A shell sets [`ASKS_FOR_COMPLETIONS`](crate::settings::ASKS_FOR_COMPLETIONS) and passes the number of words up to
+//! the cursor, followed by all words of the line. Each line of the answer is a candidate and its description.
 
 mod answer;
 mod values;
@@ -25,9 +25,6 @@ pub struct Completions {
 
 impl Completions {
     /// Prints the script for the name by which the program was started.
-    ///
-    /// # Errors
-    /// Output (74).
     pub fn run(&self, console: &mut Console) -> Result<ExitStatus> {
         console.print(&script(self.shell, program()))?;
         Ok(ExitStatus::Ok)
@@ -46,7 +43,7 @@ pub fn script(shell: Shell, program: &str) -> String {
     script.replace("PROGRAM", program).replace("FUNCTION", &program.replace('-', "_"))
 }
 
-/// Every file of the repository's folder `completions`: its name and its shell.
+/// The files in the repository's `completions` folder, each with its shell.
 pub const FILES: [(&str, Shell); 5] = [
     ("whizbang.bash", Shell::Bash),
     ("_whizbang", Shell::Zsh),

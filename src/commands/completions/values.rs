@@ -1,5 +1,6 @@
-//! What the values of arguments are: those of the configuration, and what a short look at the database finds. The look is one
-//! read on one connection, under one time limit for everything, and the server keeps it as well.
+//! Completes argument values from the configuration or the database.
+//!
+//! A database lookup is one read on one connection, under an overall time limit that the server enforces too.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,13 +8,13 @@ use std::time::Duration;
 use clap_complete::engine::{ArgValueCandidates, CompletionCandidate};
 use tokio::time::Instant as Clock;
 
-use crate::context::scope;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::cause;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::invariant::BuiltIn;
 use crate::domain::order::TimeOrder;
+use crate::domain::scope::Scope;
 use crate::domain::tools::text::first_line;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::Result;
@@ -21,17 +22,17 @@ use crate::settings::{Env, Settings, SettingsFlags, resolve, usable_profiles};
 use crate::store::record::audit::{self, Operation, OperationFilter};
 use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::service::{dead_letter_totals, dead_letters};
-use crate::store::{Decoded, Limits, ReadTx, Scope, Store};
+use crate::store::{Decoded, Limits, ReadTx, Store};
 use crate::view::{short_error, short_type};
 
-/// How long a person waits for a key at most, where WHIZBANG_COMPLETE_TIMEOUT says nothing else.
-const PATIENCE: Duration = Duration::from_millis(150);
+/// The time limit for a completion, unless WHIZBANG_COMPLETE_TIMEOUT overrides it.
+const DEFAULT_TIMEOUT: Duration = Duration::from_millis(150);
 /// How many rows are offered.
-const MOST: i64 = 30;
+const MAX_CANDIDATES: i64 = 30;
 
-/// What the values of an argument are.
+/// The kind of value that an argument takes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Values {
+enum ValueKind {
     Profiles,
     Services,
     Reasons,
@@ -39,17 +40,17 @@ enum Values {
     Sagas,
     /// Operations that have not ended.
     OpenOperations,
-    /// All operations, those first that have not ended.
+    /// All operations, open ones first.
     Operations,
     DeadLetters,
     /// Streams that are stuck.
     Streams,
-    /// The messages by which they are stuck.
+    /// The head messages of stuck streams.
     Messages,
 }
 
-impl Values {
-    /// Those of an argument of a command, such as `dlq show`.
+impl ValueKind {
+    /// Classifies an argument of `command`, which is a path such as `dlq show`.
     fn of(command: &str, argument: &clap::Arg) -> Option<Self> {
         let is_id = argument.get_value_names().is_some_and(|names| names.iter().any(|name| name == "ID"));
         Some(match (command, argument.get_long()) {
@@ -75,95 +76,98 @@ impl Values {
     }
 }
 
-/// Tells each argument of a command, and of those below it, where its values come from.
-pub(super) fn with_values(program: clap::Command, asked: Asked) -> clap::Command {
-    below(program, "", &Arc::new(asked))
+/// Attaches value completion to the arguments of a command and all its subcommands.
+pub(super) fn with_values(program: clap::Command, completer: Completer) -> clap::Command {
+    attach(program, "", &Arc::new(completer))
 }
 
-fn below(command: clap::Command, path: &str, asked: &Arc<Asked>) -> clap::Command {
-    let known = command.mut_args(|argument| match Values::of(path, &argument) {
+fn attach(command: clap::Command, path: &str, completer: &Arc<Completer>) -> clap::Command {
+    let known = command.mut_args(|argument| match ValueKind::of(path, &argument) {
         Some(values) => {
-            let asked = Arc::clone(asked);
-            argument.add(ArgValueCandidates::new(move || asked.candidates(values)))
+            let completer = Arc::clone(completer);
+            argument.add(ArgValueCandidates::new(move || completer.candidates(values)))
         }
         None => argument,
     });
     known.mut_subcommands(|command| {
         let path = format!("{path} {}", command.get_name());
-        below(command, path.trim_start(), asked)
+        attach(command, path.trim_start(), completer)
     })
 }
 
-/// Who asks, and until when.
-pub(super) struct Asked {
+/// Finds candidates within a deadline.
+pub(super) struct Completer {
     flags: SettingsFlags,
     env: Env,
     until: Clock,
 }
 
-impl Asked {
-    /// From now on, for the database that the flags and the surroundings name.
+impl Completer {
+    /// Starts the clock. The flags and the environment select the database.
     pub fn new(flags: SettingsFlags, env: Env) -> Self {
-        let patience = env.var("WHIZBANG_COMPLETE_TIMEOUT").and_then(|text| parse_duration(text).ok());
-        Self { flags, env, until: Clock::now() + patience.unwrap_or(PATIENCE) }
+        let timeout = env.var("WHIZBANG_COMPLETE_TIMEOUT").and_then(|text| parse_duration(text).ok());
+        Self { flags, env, until: Clock::now() + timeout.unwrap_or(DEFAULT_TIMEOUT) }
     }
 
-    fn candidates(&self, values: Values) -> Vec<CompletionCandidate> {
+    fn candidates(&self, values: ValueKind) -> Vec<CompletionCandidate> {
         let settings = || resolve(&self.flags, &self.env).ok();
         let found = match values {
-            Values::Profiles => {
+            ValueKind::Profiles => {
                 Some(usable_profiles(&self.env).into_iter().map(|name| offer(name, "")).collect())
             }
-            Values::Invariants => settings().map(|settings| invariants(&settings)),
-            Values::Sagas => settings().map(|settings| {
+            ValueKind::Invariants => settings().map(|settings| invariants(&settings)),
+            ValueKind::Sagas => settings().map(|settings| {
                 settings.sagas.shown().value.iter().map(|saga| offer(&saga.name, "")).collect()
             }),
-            Values::Reasons => Some(reasons(self.look(values).unwrap_or_default())),
-            _ => self.look(values),
+            ValueKind::Reasons => Some(reasons(self.query(values).unwrap_or_default())),
+            _ => self.query(values),
         };
         found.unwrap_or_default()
     }
 
-    /// Looks into the database; `None` where that fails or takes too long.
-    fn look(&self, values: Values) -> Option<Vec<CompletionCandidate>> {
+    /// Queries the database. Returns `None` on failure or timeout.
+    fn query(&self, values: ValueKind) -> Option<Vec<CompletionCandidate>> {
         let settings = resolve(&self.flags, &self.env).ok()?;
         let left = self.until.saturating_duration_since(Clock::now());
         let limits = Limits { connect: left, statement: left, lock: left };
-        let scope = if values == Values::Services { Scope::All } else { scope(&settings) };
+        let scope = if values == ValueKind::Services { Scope::All } else { settings.schemas.value.clone() };
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().ok()?;
         let mut store = Store::new(settings.target, limits, scope);
         let found = runtime.block_on(async {
-            let look = async {
+            let query = async {
                 let found = store.read_each(async |tx| read(tx, values).await).await;
                 store.close().await;
                 found
             };
-            tokio::time::timeout_at(self.until, look).await
+            tokio::time::timeout_at(self.until, query).await
         });
-        // A name that is still being looked up must not hold up the answer.
+        // A pending DNS lookup must not delay the answer.
         runtime.shutdown_background();
         Some(found.ok()?.ok()?.into_iter().flatten().collect())
     }
 }
 
-async fn read(tx: &mut ReadTx<'_>, values: Values) -> Result<Vec<CompletionCandidate>> {
+async fn read(tx: &mut ReadTx<'_>, values: ValueKind) -> Result<Vec<CompletionCandidate>> {
     match values {
-        Values::Services => Ok(vec![offer(&tx.capabilities().service, "")]),
-        Values::Reasons => {
+        ValueKind::Services => Ok(vec![offer(&tx.capabilities().service, "")]),
+        ValueKind::Reasons => {
             let totals = dead_letter_totals::count(tx, None, false).await?.unrecovered_by_reason();
             let about =
                 |count| if count == 1 { "1 dead letter".to_owned() } else { format!("{count} dead letters") };
             Ok(totals.into_iter().map(|(reason, count)| offer(reason.to_string(), &about(count))).collect())
         }
-        Values::DeadLetters => dead_letters(tx).await,
-        Values::Streams | Values::Messages => stuck(tx, values == Values::Streams).await,
-        Values::OpenOperations | Values::Operations => operations(tx, values == Values::Operations).await,
-        Values::Profiles | Values::Invariants | Values::Sagas => Ok(Vec::new()),
+        ValueKind::DeadLetters => dead_letters(tx).await,
+        ValueKind::Streams | ValueKind::Messages => stuck(tx, values == ValueKind::Streams).await,
+        ValueKind::OpenOperations | ValueKind::Operations => {
+            operations(tx, values == ValueKind::Operations).await
+        }
+        ValueKind::Profiles | ValueKind::Invariants | ValueKind::Sagas => Ok(Vec::new()),
     }
 }
 
 async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
-    let newest = dead_letters::list(tx, &DeadLetterFilter::default(), TimeOrder::Newest, None, MOST).await?;
+    let newest =
+        dead_letters::list(tx, &DeadLetterFilter::default(), TimeOrder::Newest, None, MAX_CANDIDATES).await?;
     let now = tx.now();
     let offer = |letter: Decoded<DeadLetter>| {
         let letter = letter.read()?;
@@ -175,11 +179,11 @@ async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
     Ok(newest.into_iter().filter_map(offer).collect())
 }
 
-/// Streams that are stuck or their first messages, with what is wrong with these.
+/// Offers stuck streams or their head messages, each described by its error or cause.
 async fn stuck(tx: &mut ReadTx<'_>, streams: bool) -> Result<Vec<CompletionCandidate>> {
     let around = streams::circumstances(tx).await?;
     let filter = BlockedFilter { stalled: true, hidden_in: Some(Vec::new()), ..BlockedFilter::default() };
-    let found = streams::blocked(tx, &filter, None, &around, MOST).await?;
+    let found = streams::blocked(tx, &filter, None, &around, MAX_CANDIDATES).await?;
     let offer = |lane: streams::Blocked| {
         let stream = lane.stream_id();
         let head = lane.head.read()?;
@@ -194,9 +198,10 @@ async fn stuck(tx: &mut ReadTx<'_>, streams: bool) -> Result<Vec<CompletionCandi
 async fn operations(tx: &mut ReadTx<'_>, ended: bool) -> Result<Vec<CompletionCandidate>> {
     let open = ["awaiting-approval", "planned", "running"].map(str::to_owned).to_vec();
     let filter = OperationFilter { states: open, ..OperationFilter::default() };
-    let mut found = audit::list(tx, &filter, TimeOrder::Newest, None, MOST).await?;
+    let mut found = audit::list(tx, &filter, TimeOrder::Newest, None, MAX_CANDIDATES).await?;
     if ended {
-        let newest = audit::list(tx, &OperationFilter::default(), TimeOrder::Newest, None, MOST).await?;
+        let newest =
+            audit::list(tx, &OperationFilter::default(), TimeOrder::Newest, None, MAX_CANDIDATES).await?;
         let known: Vec<_> = found.iter().map(|operation| operation.operation_id).collect();
         found.extend(newest.into_iter().filter(|operation| !known.contains(&operation.operation_id)));
     }
@@ -212,7 +217,7 @@ fn error(text: &str) -> &str {
     short_error(first_line(text))
 }
 
-/// Reasons that dead letters have come first; all others can be typed as well.
+/// Appends all other failure reasons after those that current dead letters have.
 fn reasons(mut found: Vec<CompletionCandidate>) -> Vec<CompletionCandidate> {
     let others: Vec<_> = FailureReason::names()
         .filter(|name| !found.iter().any(|one| one.get_value() == *name))

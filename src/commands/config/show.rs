@@ -6,7 +6,7 @@ use crate::error::{ExitStatus, Result};
 use crate::globals::Globals;
 use crate::settings::{Env, SettingRow, resolve};
 use crate::ui::Console;
-use crate::view::{Cell, Column, Kind, Shape, Summary, wrap};
+use crate::view::{Column, Kind, Shape, Summary, wrap};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
@@ -16,16 +16,13 @@ pub struct Show {
 }
 
 impl Show {
-    /// Prints the settings. A password shows as stars.
-    ///
-    /// # Errors
-    /// Configuration (78) or usage (2) when there is anything wrong with them.
+    /// Prints the settings with passwords masked.
     pub fn run(&self, console: &mut Console, globals: &Globals, env: &Env) -> Result<ExitStatus> {
-        let settings = resolve(&globals.connection.settings(), env)?;
+        let settings = resolve(&globals.connection, env)?;
         console.warn_of_configuration(settings.left_out.as_deref());
         let layout = console.layout_mut();
         let room = layout.width.filter(|_| layout.is_for_people() && !self.origin);
-        // Values are there to be copied.
+        // Never truncate values, because people copy them.
         (layout.wide, layout.width) = (true, None);
         if !self.origin && !globals.output.wide && layout.columns.is_none() && layout.is_for_people() {
             layout.columns = Some(vec!["setting".to_owned(), "value".to_owned()]);
@@ -34,8 +31,7 @@ impl Show {
         let names = settings.iter().map(|row| row.key.len()).max().unwrap_or_default() + GAP;
         let rows =
             settings.into_iter().flat_map(|row| lines(row, room.map(|room| room.saturating_sub(names))));
-        let rows = rows.map(cells).collect();
-        console.emit(&KIND, rows, None, &Summary::new())?;
+        console.emit(&KIND, &rows.collect::<Vec<_>>(), None, &Summary::new())?;
         Ok(ExitStatus::Ok)
     }
 }
@@ -43,7 +39,7 @@ impl Show {
 /// Blanks between two columns.
 const GAP: usize = 2;
 
-/// A setting on as many lines as it needs: a list is broken behind its commas, and nothing else is, for it may be copied.
+/// Wraps a comma-separated list over several rows. Other values stay on one line so that they can be copied.
 fn lines(row: SettingRow, room: Option<usize>) -> Vec<SettingRow> {
     let (Some(room), Some(list)) = (room, row.value.as_ref().filter(|value| value.contains(", "))) else {
         return vec![row];
@@ -53,23 +49,19 @@ fn lines(row: SettingRow, room: Option<usize>) -> Vec<SettingRow> {
     lines.map(|(key, line)| SettingRow { key, value: Some(line), origin: row.origin.clone() }).collect()
 }
 
-fn cells(row: SettingRow) -> Vec<Cell> {
-    vec![row.key.into(), row.value.into(), row.origin.into()]
-}
-
-/// The report of `config show`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<SettingRow> = Kind {
     name: "setting",
     version: 1,
     doc: "One setting that the program uses",
     columns: &[
-        Column::new("setting", "its name"),
-        Column::new("value", "its value; never a password"),
+        Column::new("setting", "its name").shows(|row| row.key.into()),
+        Column::new("value", "its value; never a password").shows(|row| row.value.clone().into()),
         Column::new(
             "origin",
             "where it comes from: a flag, an environment variable, a profile, the file, or the default",
         )
-        .wide(),
+        .wide()
+        .shows(|row| row.origin.clone().into()),
     ],
     id: "setting",
     shape: Shape::List,

@@ -1,4 +1,4 @@
-//! What `whizbang demo` is told to do.
+//! The arguments and entry point of `demo`.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use anyhow::Context;
 use clap::{Args, Subcommand};
 
 use super::{server, tour, work};
-use crate::demo::place::Place;
+use crate::demo::place::DemoPaths;
 use crate::domain::printed::command;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
@@ -21,7 +21,6 @@ pub struct Demo {
     command: Option<Command>,
 }
 
-// What to do with the demo's server.
 #[derive(Clone, Debug, Subcommand)]
 enum Command {
     /// Start the server with the incident, without the tour
@@ -50,10 +49,6 @@ enum Command {
 }
 
 impl Demo {
-    /// Starts, stops or describes the demo's server, works on its messages, or takes the tour.
-    ///
-    /// # Errors
-    /// Unavailable (8) without PostgreSQL's server programs.
     pub fn run(&self, console: &mut Console, env: &Env) -> Result<ExitStatus> {
         if self.command.is_none() && console.layout().format != Format::Table {
             return Err(Error::usage("the tour has no other format than the table")
@@ -62,7 +57,7 @@ impl Demo {
         if matches!(self.command, None | Some(Command::Start { .. })) {
             server::programs(console)?;
         }
-        let place = Place::of(env)?;
+        let place = DemoPaths::of(env)?;
         match &self.command {
             Some(Command::Status) => server::report(console, &place),
             Some(Command::Stop { delete }) => server::stop(console, &place, *delete),

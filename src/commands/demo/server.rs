@@ -1,43 +1,65 @@
 //! Start, stop and state of the demo's server.
 
+use std::path::PathBuf;
 use std::time::Duration;
 
 use serde_json::Map;
 
 use crate::demo::incident;
 use crate::demo::packages::{self, Installation, Package};
-use crate::demo::place::Place;
+use crate::demo::place::DemoPaths;
 use crate::demo::server::{Binaries, Listen, Server, ServerSpec, Status, status};
 use crate::domain::printed::program;
 use crate::error::{ExitStatus, Result};
 use crate::ui::{Console, confirm};
-use crate::view::{Cell, Column, Kind, Shape};
+use crate::view::{Column, Kind, Shape};
 
 /// How long the server may take to end its sessions.
-const PATIENCE: Duration = Duration::from_secs(10);
+const STOP_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// State of the demo's server.
-pub const KIND: Kind = Kind {
+pub struct ServerRow {
+    state: Status,
+    folder: PathBuf,
+    server: Option<Server>,
+}
+
+impl ServerRow {
+    fn next_command(&self) -> String {
+        format!(
+            "{} {}",
+            program(),
+            if self.server.is_some() { "--profile demo overview" } else { "demo start" }
+        )
+    }
+}
+
+pub static KIND: Kind<ServerRow> = Kind {
     name: "demo",
     version: 1,
     doc: "The demo's server.",
     columns: &[
-        Column::new("state", "absent, stopped, busy (starting or stopping) or running"),
-        Column::new("folder", "folder of the server's files"),
-        Column::new("log", "the server's log"),
-        Column::new("pid", "process of the server"),
-        Column::new("database", "database of the incident"),
-        Column::new("schema", "schema of the service"),
-        Column::new("url", "URL of the database"),
-        Column::new("use", "how to run any command on it"),
+        Column::new("state", "absent, stopped, busy (starting or stopping) or running")
+            .shows(|row| name(row.state).into()),
+        Column::new("folder", "folder of the server's files")
+            .shows(|row| row.folder.display().to_string().into()),
+        Column::new("log", "the server's log")
+            .shows(|row| row.server.as_ref().map(|server| server.log().display().to_string()).into()),
+        Column::new("pid", "process of the server")
+            .shows(|row| row.server.as_ref().map(|server| i64::from(server.pid())).into()),
+        Column::new("database", "database of the incident")
+            .shows(|row| row.server.as_ref().map(|_| incident::DATABASE).into()),
+        Column::new("schema", "schema of the service")
+            .shows(|row| row.server.as_ref().map(|_| incident::SCHEMA).into()),
+        Column::new("url", "URL of the database")
+            .shows(|row| row.server.as_ref().map(|server| server.url(incident::DATABASE)).into()),
+        Column::new("use", "how to run any command on it").shows(|row| row.next_command().into()),
     ],
     id: "state",
     shape: Shape::Record,
     summary: &[],
 };
 
-/// Sees to it that PostgreSQL's server programs are there. Where they are missing, a person is shown the commands that install them,
-/// and asked.
+/// Ensures that PostgreSQL's server programs are installed. If they are not, shows the install commands and asks first.
 pub(super) fn programs(console: &mut Console) -> Result<()> {
     let agree = |installation: &Installation| {
         let allowed = packages::allowed_beforehand();
@@ -54,8 +76,8 @@ pub(super) fn programs(console: &mut Console) -> Result<()> {
     packages::ensure(&[Package::Server], Binaries::look, agree).map(drop)
 }
 
-/// The running server with an incident. A server that was just started, or `fresh`, gets a new one.
-pub(super) async fn start(console: &mut Console, place: &Place, fresh: bool) -> Result<Server> {
+/// Returns the running server. Creates a new incident if there is none, the server was just started, or `fresh` is set.
+pub(super) async fn start(console: &mut Console, place: &DemoPaths, fresh: bool) -> Result<Server> {
     let (server, started) = match Server::attach(&place.folder)? {
         Some(server) => (server, false),
         None => {
@@ -78,22 +100,22 @@ pub(super) async fn start(console: &mut Console, place: &Place, fresh: bool) -> 
     Ok(server)
 }
 
-fn spec(place: &Place) -> ServerSpec {
+fn spec(place: &DemoPaths) -> ServerSpec {
     let settings = [("max_connections", "30"), ("shared_buffers", "64MB")];
     ServerSpec {
         folder: place.folder.clone(),
         listen: Listen::SocketOnly,
         settings: settings.map(|(name, value)| (name.to_owned(), value.to_owned())).to_vec(),
-        // It can be made again at any time.
+        // The data can be recreated at any time.
         durable: false,
     }
 }
 
-/// Stops the server; it is fine when there is none.
-pub(super) fn stop(console: &mut Console, place: &Place, delete: bool) -> Result<ExitStatus> {
+/// Stops the server if it is running.
+pub(super) fn stop(console: &mut Console, place: &DemoPaths, delete: bool) -> Result<ExitStatus> {
     match Server::attach(&place.folder)? {
         Some(mut server) => {
-            server.stop(PATIENCE)?;
+            server.stop(STOP_TIMEOUT)?;
             console.note("The demo's server is stopped.");
         }
         None => console.note("The demo's server does not run."),
@@ -105,23 +127,10 @@ pub(super) fn stop(console: &mut Console, place: &Place, delete: bool) -> Result
     Ok(ExitStatus::Ok)
 }
 
-/// Prints the state.
-pub(super) fn report(console: &mut Console, place: &Place) -> Result<ExitStatus> {
+pub(super) fn report(console: &mut Console, place: &DemoPaths) -> Result<ExitStatus> {
     let state = status(&place.folder);
     let server = if state == Status::Running { Server::attach(&place.folder)? } else { None };
-    let text = |text: String| Cell::Text(text);
-    let row = vec![
-        Cell::from(name(state)),
-        text(place.folder.display().to_string()),
-        server.as_ref().map(|server| server.log().display().to_string()).into(),
-        server.as_ref().map(|server| i64::from(server.pid())).into(),
-        server.as_ref().map(|_| incident::DATABASE).into(),
-        server.as_ref().map(|_| incident::SCHEMA).into(),
-        server.as_ref().map(|server| server.url(incident::DATABASE)).into(),
-        format!("{} {}", program(), if server.is_some() { "--profile demo overview" } else { "demo start" })
-            .into(),
-    ];
-    console.emit(&KIND, vec![row], None, &Map::new())?;
+    console.emit(&KIND, &[ServerRow { state, folder: place.folder.clone(), server }], None, &Map::new())?;
     Ok(ExitStatus::Ok)
 }
 

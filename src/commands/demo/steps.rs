@@ -1,13 +1,11 @@
 //! The steps of the tour: what a person on call would ask, and the command that answers.
 
-use crate::demo::incident::Cast;
+use crate::demo::incident::TourIds;
 
-/// One step.
 pub(super) struct Step {
-    /// What is to be found out or done.
     pub why: &'static str,
     /// The command, without the name of the program.
-    pub words: fn(&Cast) -> Vec<String>,
+    pub words: fn(&TourIds) -> Vec<String>,
 }
 
 /// The tour, from the first look to the messages that are processed again.
@@ -59,7 +57,7 @@ pub(super) const STEPS: &[Step] = &[
 
 const CANCELLED: &str = "finance cancelled this invoice";
 
-/// A command about the demo's service, with what has spaces in it at its end.
+/// Builds a command for the demo profile. `more` holds trailing arguments that contain spaces.
 fn ask<const N: usize>(command: &str, more: [&str; N]) -> Vec<String> {
     let command = words("--profile demo").into_iter().chain(words(command));
     command.chain(more.map(str::to_owned)).collect()

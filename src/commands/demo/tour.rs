@@ -1,4 +1,4 @@
-//! The tour: runs each step as a process of its own, as the person who reads along would.
+//! The tour, which runs each step as a separate process just as the user would.
 
 use std::env;
 use std::process::Stdio;
@@ -16,15 +16,16 @@ use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::ui::{Console, go_on};
 
-/// Of the variables that steer this program, those that a step keeps; the others could lead it elsewhere.
-const KEPT: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
+/// The only configuration variables that a step inherits. Others could point it at a different database.
+const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 
-/// Runs all steps. On a terminal it waits between them for the reader. On Ctrl-C the running step is waited for, so that
-/// what it changes is either done or not.
+/// Runs all steps, pausing between them on a terminal.
+///
+/// On Ctrl-C it waits for the running step, so that the step's change is either done or not.
 pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitStatus> {
     let mut cast = incident::cast(server).await?;
     let program = env::current_exe().context("cannot find this program")?;
-    // From here on, for a signal that comes between two steps would be lost.
+    // Listen before the loop, or a signal between two steps would be lost.
     let mut interrupt = signal(SignalKind::interrupt()).context("cannot wait for Ctrl-C")?;
     let mut failed = Vec::new();
     for (number, step) in STEPS.iter().enumerate() {
@@ -34,12 +35,12 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         let words = (step.words)(&cast);
         console.print_styled(&heading(number + 1, step.why, &words, console.layout().colour))?;
         let mut command = Command::new(&program);
-        // Not a terminal: nothing in the tour waits for an answer.
+        // Without a terminal on stdin, no step can wait for an answer.
         command.arg0(printed::program()).args(&words).stdin(Stdio::null());
         for (name, _) in env::vars_os() {
             let shown = name.to_string_lossy();
             let leads = ["WHIZBANG_", "PG"].iter().any(|prefix| shown.starts_with(prefix));
-            if leads && !KEPT.contains(&shown.as_ref()) {
+            if leads && !INHERITED_VARIABLES.contains(&shown.as_ref()) {
                 command.env_remove(&name);
             }
         }
@@ -59,7 +60,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         }
         cast.last_operation = incident::cast(server).await?.last_operation;
     }
-    // Whoever ran it with cargo may not have installed it.
+    // Someone who runs this through cargo may not have installed it.
     let program = if env::var_os("CARGO").is_some() { "cargo run --" } else { printed::program() };
     console.print(&closing(program))?;
     if failed.is_empty() {
@@ -82,7 +83,7 @@ fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {
     )
 }
 
-/// As a shell takes it.
+/// Quotes a word for a shell.
 fn quoted(word: &str) -> String {
     if word.contains([' ', ';', '\'']) {
         format!("'{}'", word.replace('\'', r"'\''"))

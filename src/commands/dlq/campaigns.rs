@@ -1,4 +1,4 @@
-//! `whizbang dlq campaigns`: what the service tries out and releases by itself of the dead letters that it holds.
+//! `whizbang dlq campaigns`: the canary campaigns in which the service probes and releases held dead letters by itself.
 
 use clap::Args;
 
@@ -8,10 +8,10 @@ use crate::domain::printed::command;
 use crate::domain::tools::text::{first_line, truncate_width};
 use crate::error::{ExitStatus, Result};
 use crate::store::service::campaigns;
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::view::{Column, InService, Kind, Shape, Summary};
 
-/// Terminal columns of an error beside a sentence.
-const ERROR: usize = 90;
+/// The width to which an error is cut when it follows a sentence.
+const ERROR_WIDTH: usize = 90;
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Campaigns {
@@ -21,10 +21,7 @@ pub struct Campaigns {
 }
 
 impl Campaigns {
-    /// Lists the campaigns, latest first, and the errors of which dead letters are held without one.
-    ///
-    /// # Errors
-    /// What the store runs into; output (74).
+    /// Lists the campaigns, latest first, and the errors that have held dead letters but no campaign.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let limit = i64::from(self.limit);
         let found = context
@@ -42,10 +39,10 @@ impl Campaigns {
                 continue;
             };
             held |= releases && cohorts.iter().any(|cohort| cohort.held > 0);
-            rows.extend(cohorts.into_iter().map(|cohort| cells(cohort, &service)));
+            rows.extend(cohorts.into_iter().map(|cohort| InService::new(&service, cohort)));
         }
         let empty = rows.is_empty() && without.is_empty();
-        let status = context.emit(&KIND, rows, &Summary::new())?;
+        let status = context.emit(&KIND, &rows, &Summary::new())?;
         for service in without {
             context.console.note(&format!(
                 "service '{service}' has no campaigns: Whizbang has them since September 2026"
@@ -64,64 +61,73 @@ impl Campaigns {
     }
 }
 
-fn cells(cohort: Cohort, service: &str) -> Vec<Cell> {
+fn what_happens(cohort: &Cohort) -> String {
     let stands = cohort.sentence();
-    let error = cohort.error.as_deref().map(first_line).map(str::to_owned);
-    let told = match &error {
-        Some(error) => format!("{stands} ({})", truncate_width(error, ERROR)),
-        None => stands.clone(),
-    };
-    let (running, campaign) = (cohort.is_running(), cohort.campaign);
-    let of = campaign.as_ref();
-    vec![
-        service.into(),
-        cohort.fingerprint.into(),
-        of.map(|campaign| campaign.verdict.name()).into(),
-        cohort.held.into(),
-        of.map(|campaign| campaign.wave).into(),
-        of.map(|campaign| campaign.started_at).into(),
-        of.map(|campaign| campaign.generation.clone()).into(),
-        running.into(),
-        of.map(|campaign| campaign.probes).into(),
-        of.map(|campaign| campaign.succeeded).into(),
-        of.map(|campaign| campaign.failed).into(),
-        of.and_then(|campaign| campaign.verdict_at).into(),
-        of.and_then(|campaign| campaign.wave_started_at).into(),
-        error.into(),
-        stands.into(),
-        told.into(),
-    ]
+    match cohort.error.as_deref().map(first_line) {
+        Some(error) => format!("{stands} ({})", truncate_width(error, ERROR_WIDTH)),
+        None => stands,
+    }
 }
 
-/// The report of `dlq campaigns`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<Cohort>> = Kind {
     name: "campaign",
     version: 1,
     doc: "A canary campaign of the service for one error under one build, or an error of which it holds dead letters without one",
     columns: &[
-        Column::service(),
-        Column::new("fingerprint", "the service's own fingerprint of the error"),
+        InService::SERVICE,
+        Column::new("fingerprint", "the service's own fingerprint of the error")
+            .shows(|cohort| cohort.fingerprint.clone().into()),
         Column::new(
             "verdict",
             "what the probes showed: pending, pass, fail, mixed or unknown; null without a campaign",
-        ),
+        )
+        .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.verdict.name()).into()),
         Column::new(
             "held",
             "dead letters with this error that the service still holds, and that no operator decided about",
         )
-        .right(),
-        Column::new("wave", "the wave of releases that it is in").right(),
-        Column::new("started_at", "when the campaign began").wide(),
-        Column::new("generation", "build of the service that runs it").wide(),
-        Column::new("running", "whether the service puts dead letters back by itself now or soon").wide(),
-        Column::new("probes", "dead letters that are tried out").wide().right(),
-        Column::new("probes_succeeded", "those that were handled").wide().right(),
-        Column::new("probes_failed", "those that died again").wide().right(),
-        Column::new("verdict_at", "when the verdict was reached").wide(),
-        Column::new("wave_started_at", "when the wave began").wide(),
-        Column::new("error", "first line of the error of one that is held").wide(),
-        Column::new("stands", "where it stands and what comes next, in words").wide(),
-        Column::new("what_happens", "the same, with the error of one that is held").whole().drawn(),
+        .right()
+        .shows(|cohort| cohort.held.into()),
+        Column::new("wave", "the wave of releases that it is in")
+            .right()
+            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.wave).into()),
+        Column::new("started_at", "when the campaign began")
+            .wide()
+            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.started_at).into()),
+        Column::new("generation", "build of the service that runs it")
+            .wide()
+            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.generation.clone()).into()),
+        Column::new("running", "whether the service puts dead letters back by itself now or soon")
+            .wide()
+            .shows(|cohort| cohort.is_running().into()),
+        Column::new("probes", "dead letters that are tried out")
+            .wide()
+            .right()
+            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.probes).into()),
+        Column::new("probes_succeeded", "those that were handled")
+            .wide()
+            .right()
+            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.succeeded).into()),
+        Column::new("probes_failed", "those that died again")
+            .wide()
+            .right()
+            .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.failed).into()),
+        Column::new("verdict_at", "when the verdict was reached")
+            .wide()
+            .shows(|cohort| cohort.campaign.as_ref().and_then(|campaign| campaign.verdict_at).into()),
+        Column::new("wave_started_at", "when the wave began")
+            .wide()
+            .shows(|cohort| cohort.campaign.as_ref().and_then(|campaign| campaign.wave_started_at).into()),
+        Column::new("error", "first line of the error of one that is held")
+            .wide()
+            .shows(|cohort| cohort.error.as_deref().map(first_line).into()),
+        Column::new("stands", "where it stands and what comes next, in words")
+            .wide()
+            .shows(|cohort| cohort.sentence().into()),
+        Column::new("what_happens", "the same, with the error of one that is held")
+            .whole()
+            .drawn()
+            .shows(|cohort| what_happens(cohort).into()),
     ],
     id: "fingerprint",
     shape: Shape::List,

@@ -1,10 +1,10 @@
-//! `whizbang dlq diff`: in what two dead letters differ, or a dead letter and its event.
+//! `whizbang dlq diff`: how two dead letters differ, or a dead letter and its event.
 
 use clap::Args;
 use serde_json::{Map, Value, json};
 use uuid::Uuid;
 
-use crate::commands::looks::{LookFlags, Seen};
+use crate::commands::looks::{LookFlags, ViewedMessages};
 use crate::commands::payload::Payload;
 use crate::context::Context;
 use crate::domain::incarnation::Incarnation;
@@ -16,7 +16,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::service::bodies::{self, StoredBody};
 use crate::store::service::incarnations;
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::view::{Column, Kind, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Diff {
@@ -35,7 +35,6 @@ pub struct Diff {
 
 /// A dead letter with its body.
 struct Letter {
-    /// The service that was asked.
     service: String,
     incarnation: Incarnation,
     stored: StoredBody,
@@ -46,25 +45,23 @@ struct Letter {
 impl Diff {
     /// Compares body and metadata by value.
     ///
-    /// # Errors
-    /// Conflict (6) where an id leads to no dead letter, or there is no body to compare with; schema (7) where the service
-    /// keeps no dead letters.
+    /// It is a conflict if an id leads to no dead letter, or if there is no body to compare with.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let payload = Payload::new(context, self.raw)?;
-        let mut seen = Seen::default();
+        let mut seen = ViewedMessages::default();
         let left = find(context, self.left).await?;
-        left.see(&mut seen);
-        let mut told = Vec::from_iter(several(&left, self.left));
+        left.mark_seen(&mut seen);
+        let mut notes = Vec::from_iter(ambiguity_note(&left, self.left));
         let (left_name, mut left_document) = (name(&left), document(&left)?);
         let (right_name, right_document) = match self.right {
             Some(id) => {
                 let right = find(context, id).await?;
-                right.see(&mut seen);
-                told.extend(several(&right, id));
+                right.mark_seen(&mut seen);
+                notes.extend(ambiguity_note(&right, id));
                 (name(&right), document(&right)?)
             }
             None => {
-                // The event store knows nothing of what a dead letter has besides.
+                // The event store has only body and metadata, so the other parts cannot be compared.
                 left_document.retain(|part, _| matches!(part.as_str(), BODY | METADATA));
                 left_document.entry(BODY).and_modify(without_envelope);
                 event(context, &left.incarnation).await?
@@ -84,8 +81,8 @@ impl Diff {
         ]);
         let equal = found.is_empty();
         seen.record(context, &self.look.why(&context.settings)).await;
-        let status = context.emit(&KIND, found.into_iter().map(cells).collect(), &summary)?;
-        told.iter().for_each(|note| context.console.note(note));
+        let status = context.emit(&KIND, &found, &summary)?;
+        notes.iter().for_each(|note| context.console.note(note));
         let outcome = if equal { "are equal" } else { "differ" };
         context.console.note(&format!("{left_name} (left) and {right_name} (right) {outcome}"));
         Ok(status)
@@ -93,7 +90,7 @@ impl Diff {
 }
 
 impl Letter {
-    fn see(&self, seen: &mut Seen) {
+    fn mark_seen(&self, seen: &mut ViewedMessages) {
         let letter = &self.incarnation.letter;
         seen.add(&self.service, [letter.source_id, letter.dead_letter_id]);
     }
@@ -123,8 +120,8 @@ async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Letter>> {
     Ok(Some(Letter { service: tx.capabilities().service.clone(), incarnation, stored, of_message }))
 }
 
-/// That an id meant one of several.
-fn several(letter: &Letter, id: Uuid) -> Option<String> {
+/// A note that says which dead letter was chosen, if the id names a message that has several.
+fn ambiguity_note(letter: &Letter, id: Uuid) -> Option<String> {
     let own = letter.incarnation.letter.dead_letter_id;
     (letter.of_message > 1 && own != id)
         .then(|| format!("{id} has {} dead letters; {own} is the newest", letter.of_message))
@@ -137,7 +134,7 @@ fn name(letter: &Letter) -> String {
 const BODY: &str = "body";
 const METADATA: &str = "metadata";
 
-/// What a dead letter keeps, by the names that `--where` has for it; whatever else is in its envelope follows.
+/// The contents of a dead letter under the names that `--where` uses, followed by the rest of its envelope.
 fn document(letter: &Letter) -> Result<Map<String, Value>> {
     let mut document = Map::new();
     if let Value::Object(mut envelope) = parsed(letter.stored.body.as_deref())? {
@@ -154,7 +151,7 @@ fn document(letter: &Letter) -> Result<Map<String, Value>> {
     Ok(document)
 }
 
-/// Leaves of a message its payload, which is all that the event store keeps of it (facts §3.6).
+/// Reduces a message to its payload, which is all that the event store keeps (facts §3.6).
 fn without_envelope(message: &mut Value) {
     if message.get("h").is_some()
         && let Some(payload) = message.get_mut("p")
@@ -203,12 +200,7 @@ fn parsed(stored: Option<&str>) -> Result<Value> {
     })
 }
 
-fn cells(found: Difference) -> Vec<Cell> {
-    vec![path_text(&found.path).into(), found.change.name().into(), found.left.into(), found.right.into()]
-}
-
-/// The report of `dlq diff`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<Difference> = Kind {
     name: "dead-letter-diff",
     version: 1,
     doc: "One place in which two dead letters, or a dead letter and its event, differ",
@@ -216,10 +208,14 @@ pub static KIND: Kind = Kind {
         Column::new(
             "path",
             "where: body, metadata, envelope (what else it holds) or own_metadata (of the dead letter itself), and the keys from there, as `--where` reads them",
-        ),
-        Column::new("change", "added (only right), removed (only left) or changed"),
-        Column::new("left", "the value on the left; without secrets unless --raw"),
-        Column::new("right", "the value on the right; without secrets unless --raw"),
+        )
+        .shows(|difference| path_text(&difference.path).into()),
+        Column::new("change", "added (only right), removed (only left) or changed")
+            .shows(|difference| difference.change.name().into()),
+        Column::new("left", "the value on the left; without secrets unless --raw")
+            .shows(|difference| difference.left.clone().into()),
+        Column::new("right", "the value on the right; without secrets unless --raw")
+            .shows(|difference| difference.right.clone().into()),
     ],
     id: "path",
     shape: Shape::List,

@@ -25,8 +25,8 @@ use crate::store::service::campaigns;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::due::{self, DuePlace};
 use crate::store::service::instances;
-use crate::store::{Decoded, ReadTx, Unreadable};
-use crate::view::{self, Column, Kind, Shape};
+use crate::store::{Decoded, ReadTx};
+use crate::view::{self, Column, InService, Kind, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
 pub struct Due {
@@ -37,11 +37,7 @@ pub struct Due {
 }
 
 impl Due {
-    /// Lists dead letters in the order in which the service comes to them.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read, or a status that is never due; schema (7) where the service keeps no
-    /// dead letters.
+    /// Lists dead letters in the order in which the service will get to them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let filter = self.filter.filter(&context.settings)?;
         let due = |status: &&RecoveryStatus| !DUE.contains(status);
@@ -55,11 +51,11 @@ impl Due {
     }
 }
 
-/// What the service fetches (facts §3.1), of which it recovers what is pending; nobody has decided about that.
+/// The statuses that the service fetches (facts §3.1). It recovers the pending ones, which nobody has decided about.
 const DUE: [RecoveryStatus; 3] =
     [RecoveryStatus::PENDING, RecoveryStatus::RECOVERING, RecoveryStatus::UNDECIDED];
 
-/// Most campaigns that are looked at; the latest come first.
+/// How many of the latest campaigns are checked.
 const CAMPAIGNS: i64 = 100;
 
 struct DueLetters {
@@ -69,8 +65,14 @@ struct DueLetters {
     recovery: Cell<RecoveryRules>,
     /// Canary campaigns that are under way.
     campaigns: Cell<usize>,
-    /// Services of which no instance is alive, so that nothing is recovered.
+    /// Services without a live instance. They recover nothing.
     deserted: RefCell<BTreeSet<String>>,
+}
+
+pub struct DueLetter {
+    letter: DeadLetter,
+    due_at: Instant,
+    next: Next,
 }
 
 /// Soonest first.
@@ -91,9 +93,10 @@ impl Position for Place {
 
 impl listing::List for DueLetters {
     type Row = (DuePlace, Decoded<(DeadLetter, Option<Judgement>)>);
+    type Line = DueLetter;
     type Key = Place;
 
-    fn kind(&self) -> &'static Kind {
+    fn kind(&self) -> &'static Kind<InService<DueLetter>> {
         &KIND
     }
 
@@ -102,6 +105,7 @@ impl listing::List for DueLetters {
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
+        _shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
         self.now.set(tx.now());
         self.recovery.set(tx.capabilities().recovery());
@@ -139,10 +143,6 @@ impl listing::List for DueLetters {
         capabilities.dead_letter_home().to_owned()
     }
 
-    fn unreadable<'r>(&self, (_, row): &'r Self::Row) -> Option<&'r Unreadable> {
-        row.unreadable()
-    }
-
     fn note_when_empty(&self) -> Option<&'static str> {
         self.filter.messages.note_when_nothing_found()
     }
@@ -151,36 +151,14 @@ impl listing::List for DueLetters {
         vec![("due_at", place.due_at.into())]
     }
 
-    fn cells(&self, (_, row): Self::Row, service: &str) -> Vec<view::Cell> {
-        let Some((row, _)) = row.read() else { return Vec::new() };
-        // Without a time of its own it is due at once, also where it is said to die only later.
-        let due_at = row.next_recovery_at.unwrap_or(row.dead_lettered_at.min(self.now.get()));
-        // What a deploy does with held rows does not matter here: none of these is held.
-        let next = row.next(self.recovery.get());
-        let (step, outlook) = (step(&row, next), row.outlook(next, Some(service)));
-        vec![
-            service.into(),
-            row.dead_letter_id.into(),
-            due_at.into(),
-            match next {
-                Next::Unknown => "unknown",
-                _ => step.map_or("nothing", PolicyStep::name),
-            }
-            .into(),
-            step.and_then(attempt_of).into(),
-            row.failure_reason.to_string().into(),
-            table_name(&row.source_table).into(),
-            row.message_type.into(),
-            row.attempts.into(),
-            row.dead_lettered_at.into(),
-            row.next_recovery_at.into(),
-            outlook.into(),
-            row.recovery_attempts.into(),
-            row.source_id.into(),
-            row.stream_id.into(),
-            row.generation.into(),
-            row.error_text.into(),
-        ]
+    fn line(&self, (_, row): Self::Row) -> Decoded<DueLetter> {
+        row.map(|(letter, _)| {
+            // A dead letter without a recovery time is due at once, even if its time of death is in the future.
+            let due_at = letter.next_recovery_at.unwrap_or(letter.dead_lettered_at.min(self.now.get()));
+            // What a deploy does with held rows does not matter here: none of these is held.
+            let next = letter.next(self.recovery.get());
+            DueLetter { letter, due_at, next }
+        })
     }
 
     fn notes(&self) -> Vec<String> {
@@ -202,11 +180,17 @@ impl listing::List for DueLetters {
     }
 }
 
-/// What the policy does; nothing with a row whose recovery began and did not end, nor with one of a table that is not
-/// known.
+/// What the recovery policy does next. `None` if a recovery was interrupted, or if the source table is unknown.
 fn step(row: &DeadLetter, next: Next) -> Option<PolicyStep> {
     (row.recovery_status != RecoveryStatus::RECOVERING && next != Next::Unknown)
         .then(|| next_step(row.failure_reason, row.recovery_attempts))
+}
+
+fn step_name(due: &DueLetter) -> &'static str {
+    match due.next {
+        Next::Unknown => "unknown",
+        next => step(&due.letter, next).map_or("nothing", PolicyStep::name),
+    }
 }
 
 /// `1 of 3`.
@@ -217,36 +201,49 @@ fn attempt_of(step: PolicyStep) -> Option<String> {
     }
 }
 
-/// The report of `dlq due`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<DueLetter>> = Kind {
     name: "due-dead-letters",
     version: 1,
     doc: "One dead letter that the service recovers by itself",
     columns: &[
-        Column::service(),
-        Column::new("dead_letter_id", "the dead letter"),
+        InService::SERVICE,
+        Column::new("dead_letter_id", "the dead letter").shows(|due| due.letter.dead_letter_id.into()),
         Column::new(
             "due_at",
             "since when or when it is due; the service's next scan, every ten minutes, takes what is due",
         )
-        .ahead(),
+        .ahead()
+        .shows(|due| due.due_at.into()),
         Column::new(
             "what",
             "what its policy does then: recover, hold, give-up, or nothing; unknown where its table is not known",
-        ),
-        Column::new("attempt", "which recovery it will be, of how many"),
-        Column::new("failure_reason", "why it died"),
-        Column::new("table", "where it came from: outbox, inbox, perspective or broker").spare(),
-        Column::new("message_type", "message type; perspective_event for a projection").type_name(),
-        Column::new("attempts", "attempts when it died").wide().right(),
-        Column::new("dead_lettered_at", "when it died").spare(),
-        Column::new("next_recovery_at", "the time that is set for it; null is at once").ahead().wide(),
-        Column::new("outlook", "what the service does with it, in words").wide(),
-        Column::new("recovery_attempts", "how often it was recovered").wide().right(),
-        Column::new("message_id", "the message (event_work_id of a perspective event)").wide(),
-        Column::new("stream_id", "the stream").wide(),
-        Column::new("generation", "build of the service that it died under").wide(),
-        Column::new("error", "the error, its first 4,000 characters").wide(),
+        )
+        .shows(|due| step_name(due).into()),
+        Column::new("attempt", "which recovery it will be, of how many")
+            .shows(|due| step(&due.letter, due.next).and_then(attempt_of).into()),
+        Column::new("failure_reason", "why it died")
+            .shows(|due| due.letter.failure_reason.to_string().into()),
+        Column::new("table", "where it came from: outbox, inbox, perspective or broker").spare()
+            .shows(|due| table_name(&due.letter.source_table).into()),
+        Column::new("message_type", "message type; perspective_event for a projection").type_name()
+            .shows(|due| due.letter.message_type.clone().into()),
+        Column::new("attempts", "attempts when it died").wide().right()
+            .shows(|due| due.letter.attempts.into()),
+        Column::new("dead_lettered_at", "when it died").spare()
+            .shows(|due| due.letter.dead_lettered_at.into()),
+        Column::new("next_recovery_at", "the time that is set for it; null is at once").ahead().wide()
+            .shows(|due| due.letter.next_recovery_at.into()),
+        Column::new("outlook", "what the service does with it, in words").wide()
+            .shows(|due| due.letter.outlook(due.next, Some(due.service.as_str())).into()),
+        Column::new("recovery_attempts", "how often it was recovered").wide().right()
+            .shows(|due| due.letter.recovery_attempts.into()),
+        Column::new("message_id", "the message (event_work_id of a perspective event)").wide()
+            .shows(|due| due.letter.source_id.into()),
+        Column::new("stream_id", "the stream").wide().shows(|due| due.letter.stream_id.into()),
+        Column::new("generation", "build of the service that it died under").wide()
+            .shows(|due| due.letter.generation.clone().into()),
+        Column::new("error", "the error, its first 4,000 characters").wide()
+            .shows(|due| due.letter.error_text.clone().into()),
     ],
     id: "dead_letter_id",
     shape: Shape::List,

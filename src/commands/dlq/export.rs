@@ -1,4 +1,4 @@
-//! `whizbang dlq export`: dead letters whole, for a copy elsewhere.
+//! `whizbang dlq export`: complete dead letters, to be copied elsewhere.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -45,11 +45,7 @@ pub struct Export {
 }
 
 impl Export {
-    /// Writes the dead letters, recovered ones too unless the filter leaves them out.
-    ///
-    /// # Errors
-    /// Usage for another format or several services; conflict (6) where the file is there; schema (7) where the service
-    /// keeps no dead letters; output (74).
+    /// Writes the dead letters of one service, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let form = match context.console.layout().format {
             Format::Table | Format::Ndjson => Form::Ndjson,
@@ -77,7 +73,7 @@ impl Export {
         let all = async |tx: &mut ReadTx<'_>| {
             dead_letter_copies::count(tx, &filter, only.as_deref(), &admitted).await
         };
-        // More may die before they are read, so that none is no number to go by.
+        // More dead letters may arrive before they are read, so a count of zero is treated as unknown.
         let expected = context.store.read(all).await.ok().filter(|count| *count > 0);
         let why = self.look.why(&context.settings);
         looks::record(context, &why, "", selection, expected).await;
@@ -87,7 +83,7 @@ impl Export {
             csv_line(columns.iter().map(|column| Some(column.name.as_str())), &mut heading);
             write(context, &heading)?;
         }
-        // Where the dead letters themselves go to the terminal, there is no room for more.
+        // A progress bar would garble an export that goes to the terminal.
         let progress = (self.to.is_some() || !context.console.on_terminal())
             .then(|| context.console.progress("exporting dead letters", expected));
         let mut count = 0;
@@ -123,17 +119,16 @@ impl Export {
     }
 }
 
-/// What ids lead to.
-struct Found {
-    /// The dead letters that they name, by their own ids or by those of their messages.
+struct ResolvedIds {
+    /// The dead letters that were named, by their own ids or by those of their messages.
     letters: Vec<Uuid>,
-    /// These and their messages.
+    /// The ids of these dead letters and of their messages, for the record.
     known: BTreeSet<Uuid>,
-    /// The ids that name none.
+    /// The ids that name no dead letter.
     unknown: Vec<String>,
 }
 
-async fn find(context: &mut Context<'_>, ids: &IdArgs) -> Result<Found> {
+async fn find(context: &mut Context<'_>, ids: &IdArgs) -> Result<ResolvedIds> {
     let named = ids.read(context.console)?;
     let found = context.store.read(async |tx| dead_letters::named(tx, &named.ids).await).await?;
     let missing = named.ids.iter().filter(|id| !found.contains_key(id)).map(Uuid::to_string);
@@ -145,5 +140,5 @@ async fn find(context: &mut Context<'_>, ids: &IdArgs) -> Result<Found> {
         known.extend(named.found.iter().map(|found| found.letter.source_id));
     }
     known.extend(&letters);
-    Ok(Found { letters, known, unknown })
+    Ok(ResolvedIds { letters, known, unknown })
 }

@@ -17,7 +17,7 @@ use crate::flags::filters::DeadLetterFlags;
 use crate::store::ReadTx;
 use crate::store::service::dead_letter_groups::{self, Group, Groups};
 use crate::store::service::poison;
-use crate::view::{Cell, Column, Kind, Shape, Summary, short_error};
+use crate::view::{Column, InService, Kind, Lookup, Shape, Summary, short_error};
 
 #[derive(Args, Clone, Debug)]
 pub struct ByError {
@@ -32,23 +32,20 @@ pub struct ByError {
 
 /// The failed work rows of one error.
 #[derive(Default)]
-struct Failed {
+struct FailedRows {
     count: i64,
     error: Option<String>,
 }
 
-/// Failed work rows by their error.
-type Work = BTreeMap<Option<ErrorSignature>, Failed>;
+type FailedByError = BTreeMap<Option<ErrorSignature>, FailedRows>;
 
 impl ByError {
-    /// Groups dead letters by the signature of their error, recovered ones too unless the filter leaves them out.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read, or a condition that no work row has; schema (7) where the service keeps no
-    /// dead letters.
+    /// Groups dead letters by error signature, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let (limit, with_work) = (self.groups.limit, self.work);
-        let verdicts = context.console.layout().shows(&KIND, "verdict")?;
+        let layout = context.console.layout();
+        let verdicts = layout.shown(&KIND)?.needs(Lookup::Verdict);
+        let short = layout.is_for_people() && !layout.wide;
         let typed = self.filter.typed(Some("--signature"));
         let without_verdict = self.filter.typed(Some("--verdict"));
         let filter = self.filter.filter(&context.settings)?;
@@ -58,14 +55,14 @@ impl ByError {
             ));
         }
         // Era B: every service of the database reads the same table, and each has work rows of its own.
-        let mut homes: BTreeMap<String, (Groups, Option<Work>)> = BTreeMap::new();
+        let mut homes: BTreeMap<String, (Groups, Option<FailedByError>)> = BTreeMap::new();
         context
             .store
             .read_each(async |tx| {
                 let home = tx.capabilities().dead_letter_home().to_owned();
                 if !homes.contains_key(&home) {
                     let groups = dead_letter_groups::groups(tx, &filter, limit.into(), verdicts).await?;
-                    homes.insert(home.clone(), (groups, with_work.then(Work::new)));
+                    homes.insert(home.clone(), (groups, with_work.then(FailedByError::new)));
                 }
                 if let Some((_, Some(work))) = homes.get_mut(&home) {
                     add_failed(work, tx, &filter).await?;
@@ -80,20 +77,16 @@ impl ByError {
         let each = homes.values().flat_map(|(found, _)| &found.groups);
         let needs_you: i64 = each.map(|group| group.needs_you).sum();
         for (home, (found, work)) in homes {
-            let (mut lines, all) = lines(&home, found.groups, work, found.group_count);
+            let (mut lines, all) = lines(found.groups, work, found.group_count, short);
             (groups, total) = (groups + all, total + found.total);
             lines.truncate(limit as usize);
             shown += i64::try_from(lines.len()).unwrap_or(i64::MAX);
-            rows.extend(lines);
+            rows.extend(lines.into_iter().map(|line| InService::new(&home, line)));
         }
         let first = first.and_then(|(home, group)| Some((home, group.signature?, group.sample_id)));
         let summary =
             Summary::from_iter([("groups".to_owned(), json!(groups)), ("total".to_owned(), json!(total))]);
-        let layout = context.console.layout();
-        if layout.is_for_people() && !layout.wide {
-            shorten(&mut rows);
-        }
-        let status = context.emit(&KIND, rows, &summary)?;
+        let status = context.emit(&KIND, &rows, &summary)?;
         if shown < groups {
             context
                 .console
@@ -105,7 +98,7 @@ impl ByError {
                 false => format!("of these {total} dead letters {needs_you} wait for a decision (NEEDS_YOU)"),
             });
         }
-        filter.messages.local_times().iter().for_each(|told| context.console.note(told));
+        filter.messages.local_times().iter().for_each(|note| context.console.note(note));
         if let Some((home, signature, sample)) = first {
             let steps = [
                 (
@@ -132,8 +125,8 @@ impl ByError {
     }
 }
 
-/// Adds the failed work rows that pass what the filter asks of dead letters and work rows alike.
-async fn add_failed(work: &mut Work, tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<()> {
+/// Counts the failed work rows that match the conditions which dead letters and work rows have in common.
+async fn add_failed(work: &mut FailedByError, tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<()> {
     let tables: Vec<_> = filter.tables.iter().filter_map(|table| table.work_table()).collect();
     if tables.is_empty() && !filter.tables.is_empty() {
         return Ok(());
@@ -148,68 +141,59 @@ async fn add_failed(work: &mut Work, tx: &mut ReadTx<'_>, filter: &DeadLetterFil
     .await
 }
 
-/// The rows of one service, those errors last that only work rows have; and how many groups there are, shown or not.
-fn lines(home: &str, groups: Vec<Group>, work: Option<Work>, all: i64) -> (Vec<Vec<Cell>>, i64) {
+/// Returns the rows of one service and its total number of groups. Errors that only work rows have come last.
+fn lines(groups: Vec<Group>, work: Option<FailedByError>, all: i64, short: bool) -> (Vec<ErrorLine>, i64) {
     let counted = work.is_some();
     let mut work = work.unwrap_or_default();
     let complete = i64::try_from(groups.len()).is_ok_and(|count| count == all);
-    let mut lines: Vec<Vec<Cell>> = groups
+    let mut lines: Vec<ErrorLine> = groups
         .into_iter()
         .map(|group| {
             let failed = work.remove(&group.signature).map_or(0, |failed| failed.count);
-            cells(home, Some(&group), group.signature, counted.then_some(failed), group.error.as_deref())
+            ErrorLine {
+                signature: group.signature,
+                error: group.error.clone(),
+                letters: Some(group),
+                work_rows: counted.then_some(failed),
+                short,
+            }
         })
         .collect();
-    // Where not all groups were fetched it is not known which errors dead letters have, too.
+    // Unless all groups were fetched, we cannot tell which errors occur only in work rows.
     if !complete {
         return (lines, all);
     }
     let mut alone: Vec<_> = work.into_iter().collect();
     alone.sort_by_key(|(_, failed)| std::cmp::Reverse(failed.count));
     let groups = all + i64::try_from(alone.len()).unwrap_or(i64::MAX);
-    lines.extend(alone.into_iter().map(|(signature, failed)| {
-        cells(home, None, signature, Some(failed.count), failed.error.as_deref())
+    lines.extend(alone.into_iter().map(|(signature, failed)| ErrorLine {
+        signature,
+        error: failed.error,
+        letters: None,
+        work_rows: Some(failed.count),
+        short,
     }));
     (lines, groups)
 }
 
-fn cells(
-    home: &str,
-    group: Option<&Group>,
+/// One error, with the dead letters and work rows that have it.
+pub struct ErrorLine {
     signature: Option<ErrorSignature>,
+    error: Option<String>,
+    /// `None` if only work rows have the error.
+    letters: Option<Group>,
     work_rows: Option<i64>,
-    error: Option<&str>,
-) -> Vec<Cell> {
-    vec![
-        home.into(),
-        signature.map(|signature| signature.to_string()).into(),
-        group.map_or(0, |group| group.count).into(),
-        work_rows.into(),
-        group.map_or(0, |group| group.streams).into(),
-        group.map(|group| group.oldest).into(),
-        group.map(|group| group.newest).into(),
-        group.map(|group| group.is_new).into(),
-        group.and_then(|group| group.new_in.clone()).into(),
-        error.map(normalized).filter(|text| !text.is_empty()).into(),
-        group.map(|group| group.sample_id).into(),
-        group.and(error).and_then(|error| error.lines().next()).into(),
-        group.map(|group| group.fingerprints.clone()).into(),
-        group.map(verdicts).filter(|text| !text.is_empty()).into(),
-        group.map(|group| group.needs_you).into(),
-    ]
+    /// Whether the error is shortened to fit a table.
+    short: bool,
 }
 
 /// Characters of an error that a table shows.
-const ERROR: usize = 160;
+const ERROR_WIDTH: usize = 160;
 
-/// Cuts the errors at their ends, for what tells them apart stands at their beginning.
-fn shorten(rows: &mut [Vec<Cell>]) {
-    let Some(error) = KIND.columns.iter().position(|column| column.key == "error") else { return };
-    for cell in rows.iter_mut().filter_map(|row| row.get_mut(error)) {
-        if let Cell::Text(text) = cell {
-            *text = truncate_width(short_error(text), ERROR).into_owned();
-        }
-    }
+/// The normalized error. Tables cut it at the end, because its beginning is what tells errors apart.
+fn error_text(line: &ErrorLine) -> Option<String> {
+    let text = line.error.as_deref().map(normalized).filter(|text| !text.is_empty())?;
+    Some(if line.short { truncate_width(short_error(&text), ERROR_WIDTH).into_owned() } else { text })
 }
 
 /// `quarantine`, or `quarantine 12, retry 2`.
@@ -224,43 +208,57 @@ fn verdicts(group: &Group) -> String {
     }
 }
 
-/// The report of `dlq groups`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<ErrorLine>> = Kind {
     name: "dead-letter-groups",
     version: 1,
     doc: "The dead letters of one error",
     columns: &[
-        Column::service(),
-        Column::new("signature", "signature of the error, for `--signature`; null where it says nothing"),
-        Column::new("count", "dead letters that pass the filter").right(),
-        Column::new("work_rows", "with --work: failed work rows with this error").right(),
-        Column::new("streams", "of how many streams the dead letters are").right().spare(),
-        Column::new("first_seen", "when the first of them died").spare(),
-        Column::new("last_seen", "when the last of them died"),
+        InService::SERVICE,
+        Column::new("signature", "signature of the error, for `--signature`; null where it says nothing")
+            .shows(|line| line.signature.map(|signature| signature.to_string()).into()),
+        Column::new("count", "dead letters that pass the filter").right()
+            .shows(|line| line.letters.as_ref().map_or(0, |group| group.count).into()),
+        Column::new("work_rows", "with --work: failed work rows with this error").right()
+            .shows(|line| line.work_rows.into()),
+        Column::new("streams", "of how many streams the dead letters are").right().spare()
+            .shows(|line| line.letters.as_ref().map_or(0, |group| group.streams).into()),
+        Column::new("first_seen", "when the first of them died").spare()
+            .shows(|line| line.letters.as_ref().map(|group| group.oldest).into()),
+        Column::new("last_seen", "when the last of them died")
+            .shows(|line| line.letters.as_ref().map(|group| group.newest).into()),
         Column::new(
             "new",
             "whether the error is new: no generation came up later than the one it first came up under",
         )
-        .spare(),
+        .spare()
+        .shows(|line| line.letters.as_ref().map(|group| group.is_new).into()),
         Column::new(
             "new_in",
             "build of the service under which the error first came up, in all dead letters that are still there, whatever the filter",
         )
-        .wide(),
-        Column::new("error", "the error's type and message, ids and numbers taken out").whole(),
-        Column::new("sample_id", "the last of the dead letters").wide(),
-        Column::new("sample_error", "the first line of its error").wide(),
-        Column::new("fingerprints", "the service's own fingerprints of the errors, ten at the most").wide(),
+        .wide()
+        .shows(|line| line.letters.as_ref().and_then(|group| group.new_in.clone()).into()),
+        Column::new("error", "the error's type and message, ids and numbers taken out").whole()
+            .shows(|line| error_text(line).into()),
+        Column::new("sample_id", "the last of the dead letters").wide()
+            .shows(|line| line.letters.as_ref().map(|group| group.sample_id).into()),
+        Column::new("sample_error", "the first line of its error").wide()
+            .shows(|line| line.letters.as_ref().and_then(|group| group.error.as_deref()?.lines().next()).into()),
+        Column::new("fingerprints", "the service's own fingerprints of the errors, ten at the most").wide()
+            .shows(|line| line.letters.as_ref().map(|group| group.fingerprints.clone()).into()),
         Column::new(
             "verdict",
             "what is to be done about them, as `classify` explains it; where it is not the same for all, each verdict with how many have it: `quarantine 12, retry 2`",
         )
-        .wide(),
+        .wide()
+        .needs(Lookup::Verdict)
+        .shows(|line| line.letters.as_ref().map(verdicts).filter(|text| !text.is_empty()).into()),
         Column::new(
             "needs_you",
             "how many of the dead letters wait for a person, for nobody has decided and the service does not put them back by itself",
         )
-        .right(),
+        .right()
+        .shows(|line| line.letters.as_ref().map(|group| group.needs_you).into()),
     ],
     id: "signature",
     shape: Shape::List,

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use clap::{Args, ValueEnum};
 
-use crate::commands::histogram::{self, GroupFlags};
+use crate::commands::histogram::{self, Bar, GroupFlags};
 use crate::context::Context;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{Group, Order, Tally, age_name};
@@ -14,13 +14,13 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::store::service::dead_letter_counts::{self, CountBy, Counted};
 use crate::store::service::tenants;
-use crate::view::Kind;
+use crate::view::{InService, Kind};
 
 #[derive(Args, Clone, Debug)]
 pub struct Histogram {
     /// What to group by
     #[arg(long, value_enum, default_value_t, value_name = "WHAT")]
-    by: By,
+    by: GroupBy,
     #[command(flatten)]
     filter: DeadLetterFlags,
     #[command(flatten)]
@@ -29,7 +29,7 @@ pub struct Histogram {
 
 /// What dead letters can be grouped by.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-enum By {
+enum GroupBy {
     /// Why they died
     #[default]
     Reason,
@@ -49,7 +49,7 @@ enum By {
     Tenant,
 }
 
-impl By {
+impl GroupBy {
     const fn name(self) -> &'static str {
         match self {
             Self::Reason => "reason",
@@ -63,7 +63,7 @@ impl By {
         }
     }
 
-    /// What the database counts by; `None` for tenants, which no column has.
+    /// The column that the database groups by. `None` for tenants, which have no column.
     const fn column(self) -> Option<CountBy> {
         Some(match self {
             Self::Reason => CountBy::Reason,
@@ -98,7 +98,7 @@ impl By {
         }
     }
 
-    /// What is shown for a key of the database.
+    /// Turns a key from the database into the label of its group.
     fn label(self, key: String) -> String {
         match self {
             Self::Reason => key.parse().map_or(key, |number| FailureReason::from_i32(number).to_string()),
@@ -110,10 +110,7 @@ impl By {
 }
 
 impl Histogram {
-    /// Counts dead letters, recovered ones too unless the filter leaves them out.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read; schema (7) where the service keeps no dead letters.
+    /// Counts dead letters, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let list = format!("dlq list{}", self.filter.typed(self.by.flag()));
         let filter = self.filter.filter(&context.settings)?;
@@ -128,8 +125,8 @@ impl Histogram {
                     return Ok(None);
                 }
                 let mut tally = Tally::default();
-                // Streams can be as many as dead letters, so the database chooses among them.
-                let most = (by == By::Stream).then_some(i64::from(self.groups.limit));
+                // There can be as many streams as dead letters, so the database applies the limit.
+                let most = (by == GroupBy::Stream).then_some(i64::from(self.groups.limit));
                 let (mut groups, mut total) = (0, 0);
                 let take = |counted: Counted| {
                     (groups, total) = (counted.groups, counted.total);
@@ -154,11 +151,10 @@ impl Histogram {
     }
 }
 
-/// The group that counted dead letters belong to.
-fn group(counted: Counted, by: By) -> Group {
+fn group(counted: Counted, by: GroupBy) -> Group {
     let error = counted.error.as_deref();
     let (key, example) = match by {
-        By::Signature => {
+        GroupBy::Signature => {
             let example = error.map(normalized).filter(|text| !text.is_empty());
             (error.and_then(signature).map(|signature| signature.to_string()), example)
         }
@@ -168,6 +164,5 @@ fn group(counted: Counted, by: By) -> Group {
     Group { key, example, count, needs_you: Some(needs_you), oldest, newest }
 }
 
-/// The report of `dlq histogram`.
-pub static KIND: Kind =
+pub static KIND: Kind<InService<Bar>> =
     histogram::kind("dead-letter-histogram", "Dead letters that have something in common");

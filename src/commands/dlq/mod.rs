@@ -1,22 +1,17 @@
 //! `whizbang dlq ..`: dead letters.
 
 pub mod campaigns;
-mod closed_sagas;
 pub mod diff;
-pub mod disposition;
 pub mod due;
+pub mod edit;
 pub mod export;
 pub mod give_up;
 pub mod groups;
-pub mod handover;
 pub mod histogram;
 pub mod hold;
 pub mod import;
-mod import_csv;
-mod import_file;
 pub mod list;
 pub mod note;
-mod others;
 pub mod purge;
 pub mod release_cohort;
 mod reported;
@@ -54,7 +49,7 @@ pub enum Command {
     /// Put dead letters back, so that their messages run again
     Replay(Box<crate::commands::replay::Replay>),
     /// Correct the body of one and run it as a new message
-    Edit(Box<crate::commands::replay::Edit>),
+    Edit(Box<edit::Edit>),
     /// Keep the service from recovering them
     Hold(hold::Hold),
     /// End a hold: the service recovers them by itself again
@@ -78,10 +73,6 @@ pub enum Command {
 }
 
 impl Command {
-    /// Runs the command.
-    ///
-    /// # Errors
-    /// Whatever the command runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::Campaigns(campaigns) => campaigns.run(context).await,

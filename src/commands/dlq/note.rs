@@ -1,25 +1,17 @@
 //! `whizbang dlq note`: adds a line to the notes of a dead letter.
 
-use std::collections::BTreeSet;
-
 use clap::Args;
-use serde_json::{Value, json};
-use uuid::Uuid;
 
-use super::disposition::{self, Author};
-use super::handover;
-use crate::changes::Verb;
 use crate::changes::selection::Selection;
+use crate::changes::verbs::disposition::{self, Author};
+use crate::changes::verbs::note::Noting;
 use crate::context::Context;
-use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::printed::command;
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
-use crate::store::service::dead_letters::Found;
-use crate::store::{AuditedTx, ReadTx};
 
 #[derive(Args, Clone, Debug)]
 #[command(override_usage = "whizbang dlq note [OPTIONS] [ID]... TEXT")]
@@ -32,10 +24,6 @@ pub struct Note {
 }
 
 impl Note {
-    /// Appends the note.
-    ///
-    /// # Errors
-    /// Usage for an empty text, an id, or one with control characters; what every change may run into.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let text = self.selection.ids.pop().unwrap_or_default().trim().to_owned();
         if text.is_empty() {
@@ -60,57 +48,5 @@ impl Note {
             disposition::next_step(context, (status, &self.change), "to read the notes", &show);
         }
         Ok(status)
-    }
-}
-
-/// The verb that was planned with these parameters.
-///
-/// # Errors
-/// Usage for an actor that cannot be recorded.
-pub fn noting(parameters: &Value, context: &Context<'_>) -> Result<impl Verb + use<>> {
-    let text = parameters["text"].as_str().unwrap_or_default().to_owned();
-    Ok(Noting { author: Author::with_text(context, text.clone())?, text })
-}
-
-struct Noting {
-    text: String,
-    author: Author,
-}
-
-impl Verb for Noting {
-    type Facts = Found;
-
-    fn action(&self) -> Action {
-        Action::Note
-    }
-
-    fn given(&self) -> Vec<&'static str> {
-        Vec::new()
-    }
-
-    fn parameters(&self) -> Value {
-        json!({"text": self.text})
-    }
-
-    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Found>>> {
-        // What was recovered takes a note too: how it went is worth keeping.
-        let mut planned = disposition::find(tx, ids, true).await?;
-        handover::warn(tx, &mut planned).await?;
-        for item in &mut planned {
-            item.effect = "the note is added".to_owned();
-            if item.facts.as_ref().is_some_and(|found| found.letter.recovered_at.is_some()) {
-                item.warnings
-                    .push("it was recovered: after a while the service deletes it, with the note".to_owned());
-            }
-        }
-        Ok(planned)
-    }
-
-    async fn lock(&self, tx: &mut AuditedTx<'_>, planned: &[Planned<Found>]) -> Result<BTreeSet<Uuid>> {
-        disposition::lock(tx, planned).await
-    }
-
-    async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Found>)]) -> Result<Vec<Outcome>> {
-        disposition::note(tx, items, &self.author).await
     }
 }

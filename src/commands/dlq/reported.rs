@@ -10,20 +10,19 @@ use uuid::Uuid;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 
-/// Whether there is one among `found` that the file does not have; then it has all of them. `all`: whether no others were to be
-/// found, so that the file can forget those that are gone.
+/// Adds `found` to the file, and returns whether any of them was new.
 ///
-/// # Errors
-/// Failed (1) where the file cannot be read or written: what is not known to be reported has to be heard of.
+/// `all` says that `found` is complete, so the file can forget dead letters that are gone. A file that cannot be read
+/// or written is an error, because a dead letter might otherwise go unreported.
 pub fn any_new(file: &Path, found: &[Uuid], all: bool) -> Result<bool> {
-    let known = read(file).map_err(|cause| trouble("read", file, cause))?;
+    let known = read(file).map_err(|cause| file_error("read", file, cause))?;
     let mut reported: BTreeSet<Uuid> = found.iter().copied().collect();
     let any_new = !reported.is_subset(&known);
     if !all {
         reported.extend(&known);
     }
     if reported != known {
-        write(file, &reported).map_err(|cause| trouble("write", file, cause))?;
+        write(file, &reported).map_err(|cause| file_error("write", file, cause))?;
     }
     Ok(any_new)
 }
@@ -39,16 +38,16 @@ fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
     }
 }
 
-/// As a whole: a run that is killed leaves the file as it was.
+/// Replaces the file atomically, so a run that is killed leaves it unchanged.
 fn write(file: &Path, ids: &BTreeSet<Uuid>) -> io::Result<()> {
-    let mut beside = file.as_os_str().to_owned();
-    beside.push(".new");
+    let mut temporary = file.as_os_str().to_owned();
+    temporary.push(".new");
     let lines: String = ids.iter().map(|id| format!("{id}\n")).collect();
-    fs::write(&beside, lines)?;
-    fs::rename(&beside, file)
+    fs::write(&temporary, lines)?;
+    fs::rename(&temporary, file)
 }
 
-fn trouble(what: &str, file: &Path, cause: io::Error) -> Error {
+fn file_error(what: &str, file: &Path, cause: io::Error) -> Error {
     let message = format!("cannot {what} {}, where the reported dead letters are kept", file.display());
     Error::new(ExitStatus::Failed, message)
         .because(cause)
@@ -74,7 +73,7 @@ mod tests {
     }
 
     #[test]
-    fn another_file_is_neither_read_nor_written_over() {
+    fn an_unrelated_file_is_rejected_and_left_unchanged() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("notes.txt");
         fs::write(&file, "not ours\n").unwrap();

@@ -6,15 +6,15 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::list::{next_at, next_cell};
+use crate::changes::verbs::replay::{Outlook, outlooks};
 use crate::commands::listing::placeholder;
-use crate::commands::looks::Seen;
+use crate::commands::looks::ViewedMessages;
 use crate::commands::next_steps::{self, Step};
 use crate::commands::other_ids;
 use crate::commands::payload::{Payload, PayloadFlags};
-use crate::commands::replay::{Outlook, outlooks};
 use crate::context::Context;
 use crate::domain::campaign::Cohort;
-use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::dead_letter::{DeadLetter, Next, RecoveryRules};
 use crate::domain::incarnation::Incarnation;
 use crate::domain::printed::command;
 use crate::domain::signature::signature;
@@ -23,9 +23,10 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::store::service::bodies::StoredBody;
 use crate::store::service::campaigns;
-use crate::store::service::incarnations::{self, Copy, Elsewhere};
+use crate::store::service::incarnations::{self, Copy, OtherSchemaCopies};
 use crate::store::{Decoded, ReadTx};
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::ui::output_failure;
+use crate::view::{Column, InService, Kind, Lookup, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
@@ -35,30 +36,27 @@ pub struct Show {
     payload: PayloadFlags,
 }
 
-/// What one service holds of the dead letters asked for.
-struct Found {
+/// What one service has on the requested dead letters.
+struct ServiceLetters {
     service: String,
     home: String,
     recovery: RecoveryRules,
     incarnations: Vec<Decoded<Incarnation>>,
     stacks: BTreeMap<String, Vec<String>>,
     envelopes: BTreeMap<Uuid, StoredBody>,
-    elsewhere: Elsewhere,
-    /// The service's campaigns for their errors, and whether each is a probe.
+    elsewhere: OtherSchemaCopies,
+    /// For each dead letter, the campaign for its error and whether it is one of the probes.
     campaigns: BTreeMap<Uuid, (Cohort, bool)>,
 }
 
 impl Show {
     /// Shows all dead letters of each message, newest first.
-    ///
-    /// # Errors
-    /// Usage when nothing given is an id; schema (7) where the service keeps no dead letters.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = self.ids.read(context.console)?;
         let payload = self.payload.wanted(context)?;
         let (ids, with_bodies) = (&named.ids, payload.is_some());
         let found = context.store.read_each(async |tx| find(tx, ids, with_bodies).await).await?;
-        let replays = if context.console.layout().shows(&KIND, "replay")? {
+        let replays = if context.console.layout().shown(&KIND)?.needs(Lookup::ReplayPlan) {
             let letters = found.iter().flat_map(|found| {
                 let read = found.incarnations.iter().filter_map(Decoded::as_read);
                 read.map(|row| (found.service.clone(), row.letter.dead_letter_id))
@@ -69,32 +67,33 @@ impl Show {
             BTreeMap::new()
         };
         let mut steps: Vec<Step> = Vec::new();
-        let mut seen = (BTreeSet::new(), BTreeSet::new());
-        let mut bodies = Seen::default();
+        let (mut homes, mut known) = (BTreeSet::new(), BTreeSet::new());
+        let mut bodies = ViewedMessages::default();
         let (mut rows, mut warnings) = (Vec::new(), Vec::new());
         for mut found in found {
             // Era B: every service of the database reads the same table.
-            if !seen.0.insert(found.home.clone()) {
+            if !homes.insert(found.home.clone()) {
                 continue;
             }
             for row in std::mem::take(&mut found.incarnations) {
                 match row {
                     Decoded::Read(row) => {
                         let (id, message) = (row.letter.dead_letter_id, row.letter.source_id);
-                        seen.1.extend([id, message]);
+                        known.extend([id, message]);
                         if found.envelopes.contains_key(&id) {
                             bodies.add(&found.service, [message, id]);
                         }
                         let replay = replays.get(&id);
                         if steps.is_empty() {
-                            steps = next(id, message, replay, payload.is_some(), &found.service);
+                            steps = suggestions(id, message, replay, payload.is_some(), &found.service);
                         }
-                        rows.push(cells(row, &mut found, payload.as_ref(), replay));
+                        let details = details(row, &mut found, payload.as_ref(), replay);
+                        rows.push(InService::new(&found.home, Decoded::Read(details)));
                     }
                     Decoded::Unreadable(odd) => {
-                        seen.1.insert(odd.id);
+                        known.insert(odd.id);
                         warnings.push(format!("dead letter {} could not be read: {}", odd.id, odd.why));
-                        rows.push(placeholder(&KIND, &odd, &found.home, Vec::new()));
+                        rows.push(InService::new(&found.home, Decoded::Unreadable(odd)));
                     }
                 }
             }
@@ -103,7 +102,7 @@ impl Show {
                 format!("schema '{schema}' may not be read; a copy of this dead letter may be there")
             }));
         }
-        let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !seen.1.contains(id)).collect();
+        let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !known.contains(id)).collect();
         let mut others = other_ids::sentences(context, &missing).await?;
         let mut unknown: Vec<String> = missing
             .iter()
@@ -112,15 +111,21 @@ impl Show {
         unknown.extend(named.malformed.iter().map(|word| format!("'{word}' is not an id")));
         let any_known = !rows.is_empty();
         bodies.record(context, &self.payload.look.why(&context.settings)).await;
-        let status = context.emit(&KIND, rows, &Summary::new())?;
+        let status = print(context, rows)?;
         warnings.iter().chain(&unknown).for_each(|warning| context.console.warn(warning));
         next_steps::tell(context.console, &steps);
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
 }
 
-/// What to do with the newest of them.
-fn next(id: Uuid, message: Uuid, replay: Option<&Outlook>, has_payload: bool, service: &str) -> Vec<Step> {
+/// The commands to suggest for the newest dead letter.
+fn suggestions(
+    id: Uuid,
+    message: Uuid,
+    replay: Option<&Outlook>,
+    has_payload: bool,
+    service: &str,
+) -> Vec<Step> {
     let put_back = replay.is_some_and(|replay| replay.goes_back);
     let steps = [
         (put_back, ("put it back", command!("replay {id}"))),
@@ -131,7 +136,7 @@ fn next(id: Uuid, message: Uuid, replay: Option<&Outlook>, has_payload: bool, se
     steps.into_iter().filter_map(|(helps, step)| helps.then(|| of(step))).collect()
 }
 
-async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Found> {
+async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<ServiceLetters> {
     let incarnations = incarnations::of_messages(tx, ids, true).await?;
     let dead_letters: Vec<Uuid> = incarnations
         .iter()
@@ -148,7 +153,7 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Fo
             stacks.insert(id.clone(), incarnations::stack(tx, id).await?);
         }
     }
-    Ok(Found {
+    Ok(ServiceLetters {
         service: tx.capabilities().service.clone(),
         home: tx.capabilities().dead_letter_home().to_owned(),
         recovery: tx.capabilities().recovery(),
@@ -161,71 +166,68 @@ async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], with_bodies: bool) -> Result<Fo
             BTreeMap::new()
         },
         elsewhere: if dead_letters.is_empty() {
-            Elsewhere::default()
+            OtherSchemaCopies::default()
         } else {
             incarnations::elsewhere(tx, &dead_letters).await?
         },
     })
 }
 
-fn cells(
-    row: Incarnation,
-    found: &mut Found,
-    payload: Option<&Payload>,
-    replay: Option<&Outlook>,
-) -> Vec<Cell> {
-    let letter = row.letter;
-    let next = letter.next(found.recovery);
-    let outlook = letter.outlook(next, None);
-    let stack = row.stack_id.as_ref().and_then(|id| found.stacks.get(id)).filter(|frames| !frames.is_empty());
-    let body = found.envelopes.remove(&letter.dead_letter_id).unwrap_or_default();
-    let stored = |text| payload.map_or(Cell::None, |payload| payload.cell(text));
-    vec![
-        found.home.as_str().into(),
-        letter.dead_letter_id.into(),
-        letter.source_id.into(),
-        table_name(&letter.source_table).into(),
-        letter.message_type.into(),
-        letter.stream_id.into(),
-        letter.destination.into(),
-        letter.perspective_name.into(),
-        row.event_id.into(),
-        row.at_most_once.into(),
-        letter.failure_reason.to_string().into(),
-        letter.attempts.into(),
-        letter.dead_lettered_at.into(),
-        letter.dead_lettered_by.into(),
-        letter.generation.into(),
-        letter.recovery_status.to_string().into(),
-        next_cell(next),
-        next_at(next).into(),
-        outlook.into(),
-        replay.map(Outlook::sentence).into(),
-        letter.recovery_attempts.into(),
-        row.last_recovery_at.into(),
-        letter.recovered_at.into(),
-        row.retried_on_generations.into(),
-        letter.disposition.to_string().into(),
-        row.operator_actor.into(),
-        row.operator_notes.into(),
-        found
-            .elsewhere
-            .copies
-            .get(&letter.dead_letter_id)
-            .map(|copies| copies.iter().map(place).collect::<Vec<_>>())
-            .into(),
-        row.body_bytes.into(),
-        letter.error_text.as_deref().and_then(signature).map(|signature| signature.to_string()).into(),
-        letter.error_fingerprint.into(),
-        found.campaigns.get(&letter.dead_letter_id).and_then(campaign).into(),
-        row.whole_error.into(),
-        stack.map(|frames| frames.join("\n")).into(),
-        stored(body.body),
-        stored(body.metadata),
-    ]
+/// A dead letter with everything that was looked up about it.
+pub struct LetterDetails {
+    incarnation: Incarnation,
+    next: Next,
+    replay: Option<Outlook>,
+    copies: Option<Vec<Copy>>,
+    campaign: Option<(Cohort, bool)>,
+    stack: Option<Vec<String>>,
+    stored: StoredBody,
+    payload: Option<Payload>,
 }
 
-/// The campaign for its error, in words.
+impl LetterDetails {
+    fn letter(&self) -> &DeadLetter {
+        &self.incarnation.letter
+    }
+}
+
+fn details(
+    incarnation: Incarnation,
+    found: &mut ServiceLetters,
+    payload: Option<&Payload>,
+    replay: Option<&Outlook>,
+) -> LetterDetails {
+    let id = incarnation.letter.dead_letter_id;
+    let stack = incarnation.stack_id.as_ref().and_then(|id| found.stacks.get(id));
+    LetterDetails {
+        next: incarnation.letter.next(found.recovery),
+        replay: replay.cloned(),
+        copies: found.elsewhere.copies.get(&id).cloned(),
+        campaign: found.campaigns.get(&id).cloned(),
+        stack: stack.filter(|frames| !frames.is_empty()).cloned(),
+        stored: found.envelopes.remove(&id).unwrap_or_default(),
+        payload: payload.cloned(),
+        incarnation,
+    }
+}
+
+/// Prints the dead letters, with a placeholder for each unreadable one.
+fn print(context: &mut Context<'_>, rows: Vec<InService<Decoded<LetterDetails>>>) -> Result<ExitStatus> {
+    context.adopt_server_clock();
+    let status = context.status_of_list(rows.len() as u64);
+    let mut writer = context.console.report(&KIND)?;
+    for InService { service, row } in rows {
+        let written = match row {
+            Decoded::Read(details) => writer.row(&KIND, &InService::new(service, details)),
+            Decoded::Unreadable(odd) => writer.cells(placeholder(&KIND, &odd, &service, Vec::new())),
+        };
+        written.map_err(output_failure)?;
+    }
+    writer.finish(None, &Summary::new()).map_err(output_failure)?;
+    Ok(status)
+}
+
+/// Describes the campaign for a dead letter's error.
 fn campaign((cohort, probe): &(Cohort, bool)) -> Option<String> {
     let campaign = cohort.campaign.as_ref()?;
     let probe = if *probe { "this is one of its probes; " } else { "" };
@@ -242,67 +244,96 @@ fn place(copy: &Copy) -> String {
     format!("{} ({state})", copy.schema)
 }
 
-/// The report of `dlq show`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<LetterDetails>> = Kind {
     name: "dead-letter",
     version: 1,
     doc: "One dead letter in full",
     columns: &[
-        Column::service(),
-        Column::new("dead_letter_id", "the dead letter"),
-        Column::new("message_id", "the message (event_work_id of a perspective event)"),
-        Column::new("table", "where it came from: outbox, inbox, perspective or broker"),
-        Column::new("message_type", "message type; perspective_event for a projection"),
-        Column::new("stream_id", "the stream"),
-        Column::new("destination", "where an outbox row was to go"),
-        Column::new("perspective_name", "which perspective a projection was for"),
-        Column::new("event_id", "the event a projection was about"),
-        Column::new("at_most_once", "schedule of which it is an occurrence that must run at most once"),
-        Column::new("failure_reason", "why it died"),
-        Column::new("attempts", "attempts when it died"),
-        Column::new("dead_lettered_at", "when it died"),
-        Column::new("dead_lettered_by", "which instance moved it; null when an operator did"),
-        Column::new("generation", "build of the service that it died under"),
-        Column::new("status", "pending, recovering, held, recovered or given-up"),
+        InService::SERVICE,
+        Column::new("dead_letter_id", "the dead letter").shows(|row| row.letter().dead_letter_id.into()),
+        Column::new("message_id", "the message (event_work_id of a perspective event)")
+            .shows(|row| row.letter().source_id.into()),
+        Column::new("table", "where it came from: outbox, inbox, perspective or broker")
+            .shows(|row| table_name(&row.letter().source_table).into()),
+        Column::new("message_type", "message type; perspective_event for a projection")
+            .shows(|row| row.letter().message_type.clone().into()),
+        Column::new("stream_id", "the stream").shows(|row| row.letter().stream_id.into()),
+        Column::new("destination", "where an outbox row was to go")
+            .shows(|row| row.letter().destination.clone().into()),
+        Column::new("perspective_name", "which perspective a projection was for")
+            .shows(|row| row.letter().perspective_name.clone().into()),
+        Column::new("event_id", "the event a projection was about")
+            .shows(|row| row.incarnation.event_id.into()),
+        Column::new("at_most_once", "schedule of which it is an occurrence that must run at most once")
+            .shows(|row| row.incarnation.at_most_once.clone().into()),
+        Column::new("failure_reason", "why it died")
+            .shows(|row| row.letter().failure_reason.to_string().into()),
+        Column::new("attempts", "attempts when it died").shows(|row| row.letter().attempts.into()),
+        Column::new("dead_lettered_at", "when it died").shows(|row| row.letter().dead_lettered_at.into()),
+        Column::new("dead_lettered_by", "which instance moved it; null when an operator did")
+            .shows(|row| row.letter().dead_lettered_by.into()),
+        Column::new("generation", "build of the service that it died under")
+            .shows(|row| row.letter().generation.clone().into()),
+        Column::new("status", "pending, recovering, held, recovered or given-up")
+            .shows(|row| row.letter().recovery_status.to_string().into()),
         Column::new(
             "next",
             "what happens next: service (recovers it by itself), held, held-until-deploy, held-until-campaign, interrupted (its recovery began and did not end), given-up, done or unknown",
-        ),
+        )
+        .shows(|row| next_cell(row.next)),
         Column::new(
             "next_at",
             "when the service recovers it; null with next = service means at its next scan",
         )
-        .ahead(),
-        Column::new("outlook", "what the service does with it by itself, in words"),
+        .ahead()
+        .shows(|row| next_at(row.next).into()),
+        Column::new("outlook", "what the service does with it by itself, in words")
+            .shows(|row| row.letter().outlook(row.next, None).into()),
         Column::new(
             "replay",
             "what `replay` without further flags would do with it, or why it would refuse; null where that could not be judged",
-        ),
-        Column::new("recovery_attempts", "how often it was recovered"),
-        Column::new("last_recovery_at", "when its last recovery began"),
-        Column::new("recovered_at", "when it was recovered"),
-        Column::new("retried_on_generations", "builds of the service under which it was retried"),
-        Column::new("disposition", "what an operator decided"),
-        Column::new("operator_actor", "which operator acted last"),
-        Column::new("operator_notes", "what operators wrote"),
+        )
+        .needs(Lookup::ReplayPlan)
+        .shows(|row| row.replay.as_ref().map(Outlook::sentence).into()),
+        Column::new("recovery_attempts", "how often it was recovered")
+            .shows(|row| row.letter().recovery_attempts.into()),
+        Column::new("last_recovery_at", "when its last recovery began")
+            .shows(|row| row.incarnation.last_recovery_at.into()),
+        Column::new("recovered_at", "when it was recovered").shows(|row| row.letter().recovered_at.into()),
+        Column::new("retried_on_generations", "builds of the service under which it was retried")
+            .shows(|row| row.incarnation.retried_on_generations.clone().into()),
+        Column::new("disposition", "what an operator decided")
+            .shows(|row| row.letter().disposition.to_string().into()),
+        Column::new("operator_actor", "which operator acted last")
+            .shows(|row| row.incarnation.operator_actor.clone().into()),
+        Column::new("operator_notes", "what operators wrote")
+            .shows(|row| row.incarnation.operator_notes.clone().into()),
         Column::new(
             "also_in",
             "other schemas that hold the same dead letter, and whether it was recovered there",
-        ),
-        Column::new("envelope_bytes", "size of the stored envelope on disk, in bytes"),
-        Column::new("signature", "signature of the error, of its first 4,000 characters"),
-        Column::new("fingerprint", "the service's own fingerprint of the error"),
+        )
+        .shows(|row| row.copies.as_ref().map(|copies| copies.iter().map(place).collect::<Vec<_>>()).into()),
+        Column::new("envelope_bytes", "size of the stored envelope on disk, in bytes")
+            .shows(|row| row.incarnation.body_bytes.into()),
+        Column::new("signature", "signature of the error, of its first 4,000 characters")
+            .shows(|row| row.letter().error_text.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
+        Column::new("fingerprint", "the service's own fingerprint of the error")
+            .shows(|row| row.letter().error_fingerprint.clone().into()),
         Column::new(
             "campaign",
             "the service's latest canary campaign for this error: its verdict, its build and where it stands; null without one",
-        ),
-        Column::new("error", "the whole error text"),
-        Column::new("stack", "the frames that the service stored apart, innermost first"),
+        )
+        .shows(|row| row.campaign.as_ref().and_then(campaign).into()),
+        Column::new("error", "the whole error text").shows(|row| row.incarnation.whole_error.clone().into()),
+        Column::new("stack", "the frames that the service stored apart, innermost first")
+            .shows(|row| row.stack.as_ref().map(|frames| frames.join("\n")).into()),
         Column::new(
             "envelope",
             "the body with its metadata; only with --payload (redacted) or --raw (as stored)",
-        ),
-        Column::new("metadata", "metadata of the dead letter itself; only with --payload or --raw"),
+        )
+        .shows(|row| row.payload.as_ref().map(|payload| payload.cell(row.stored.body.clone())).into()),
+        Column::new("metadata", "metadata of the dead letter itself; only with --payload or --raw")
+            .shows(|row| row.payload.as_ref().map(|payload| payload.cell(row.stored.metadata.clone())).into()),
     ],
     id: "dead_letter_id",
     shape: Shape::Record,

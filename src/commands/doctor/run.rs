@@ -9,8 +9,8 @@ use super::finding::{Finding, KIND, Status, isolated};
 use super::{server, service};
 use crate::context::Context;
 use crate::domain::printed::command;
+use crate::domain::scope::Scope;
 use crate::error::{ExitStatus, Result};
-use crate::store::Scope;
 use crate::store::record::migrate;
 use crate::store::service::capabilities::run_migrations;
 use crate::view::Summary;
@@ -19,10 +19,7 @@ use crate::view::Summary;
 pub struct Doctor {}
 
 impl Doctor {
-    /// Prints all findings. A finding never changes the exit code: 0 once there is a connection.
-    ///
-    /// # Errors
-    /// Unavailable (8).
+    /// Prints all findings. Once connected, it exits with 0 whatever it finds.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut findings = server::check(context).await?;
         let capabilities = context.store.read_bare(async |tx| Ok(tx.capabilities().clone())).await?;
@@ -37,7 +34,7 @@ impl Doctor {
             findings.extend(service::check(context, name).await?.into_iter().map(|finding| finding.of(name)));
         }
         context.console.layout_mut().several_services = services.len() > 1;
-        // What has to be mended comes first.
+        // Show the most severe findings first.
         findings.sort_by_key(|finding| Reverse(finding.status));
         let mut summary = Summary::new();
         for (key, status) in [
@@ -49,8 +46,7 @@ impl Doctor {
             let count = findings.iter().filter(|finding| finding.status == status).count();
             summary.insert(key.to_owned(), json!(count));
         }
-        let rows = findings.into_iter().map(|finding| finding.cells()).collect();
-        context.emit(&KIND, rows, &summary)
+        context.emit(&KIND, &findings, &summary)
     }
 }
 

@@ -12,14 +12,10 @@ use crate::store::postgres::names::quoted;
 use crate::store::service::doctor::{self, Server};
 
 /// Clocks closer than this count as equal.
-const CLOCK: Duration = Duration::from_secs(2);
+const CLOCK_TOLERANCE: Duration = Duration::from_secs(2);
 
-/// Checks the server and the session.
-///
-/// # Errors
-/// Unavailable (8).
 pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
-    // Opens the connection, so that its time does not count as a difference of clocks.
+    // Connect first, so that the time to connect is not mistaken for clock skew.
     context.store.read_bare(async |_| Ok(())).await?;
     let before = local_micros();
     let server = context.store.read_bare(async |tx| doctor::server(tx).await).await;
@@ -29,8 +25,8 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
         "connection",
         format!("{target} is {} ({})", target.protection(), target.origins()),
     )];
-    let way = match &server {
-        Ok(server) => way(&mut context.store, server).await,
+    let transport = match &server {
+        Ok(server) => transport(&mut context.store, server).await,
         Err(_) => Ok(Vec::new()),
     };
     findings.extend(isolated(
@@ -45,19 +41,19 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
             ]
         }),
     )?);
-    findings.extend(isolated("pooler", way)?);
+    findings.extend(isolated("pooler", transport)?);
     Ok(findings)
 }
 
-/// What stands between this program and the server, and whether others can read along.
-async fn way(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
+/// Checks for a pooler and for encryption.
+async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
     if store.is_direct().await? {
         return Ok(vec![
             tls(server.tls, server.local, &encryption(server)),
             Finding::ok("pooler", "none: the connection goes straight to the server"),
         ]);
     }
-    // What the server says of its session is about the connection from the pooler.
+    // The server only sees the pooler's connection, not ours.
     let behind = match (server.tls, server.local) {
         (true, _) => "encrypted",
         (false, true) => "local, over a Unix socket",
@@ -102,7 +98,7 @@ fn encryption(server: &Server) -> String {
     format!("encrypted: {}, {}", text(&server.tls_version), text(&server.tls_cipher))
 }
 
-/// About this program's own connection.
+/// Reports on the encryption of this program's own connection.
 fn tls(encrypted: bool, local: bool, how: &str) -> Finding {
     match (encrypted, local) {
         (true, _) => Finding::ok("tls", how),
@@ -153,7 +149,7 @@ fn sessions(server: &Server) -> Finding {
 fn clock(server: i64, before: i64, after: i64) -> Finding {
     let micros = if server < before { before - server } else { (server - after).max(0) };
     let difference = Duration::from_micros(micros.unsigned_abs());
-    if difference < CLOCK {
+    if difference < CLOCK_TOLERANCE {
         return Finding::ok("clock", "this machine and the server agree");
     }
     let (shown, which) = (
@@ -176,7 +172,7 @@ mod tests {
     const SECOND: i64 = 1_000_000;
 
     #[test]
-    fn the_time_of_the_question_is_no_difference_of_clocks() {
+    fn query_latency_does_not_count_as_clock_skew() {
         assert_eq!(clock(105 * SECOND, 100 * SECOND, 110 * SECOND).status, Status::Ok);
         assert_eq!(clock(111 * SECOND, 100 * SECOND, 110 * SECOND).status, Status::Ok);
         assert_eq!(clock(170 * SECOND, 100 * SECOND, 110 * SECOND).status, Status::Warning);

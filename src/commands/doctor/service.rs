@@ -16,13 +16,10 @@ use crate::store::service::instances;
 use crate::store::service::privileges::{self, Privilege};
 use crate::store::service::streams::{self, BlockedFilter};
 
-/// How long a table is searched for what no index finds.
+/// The time limit for a search without an index.
 const SCAN_LIMIT: Duration = Duration::from_secs(2);
 
-/// Checks a service; each check in a transaction of its own.
-///
-/// # Errors
-/// Unavailable (8).
+/// Checks a service, using a separate transaction for each check.
 pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Finding>> {
     let store = &mut context.store;
     let mut findings = Vec::new();
@@ -88,7 +85,7 @@ fn era(capabilities: &Capabilities) -> Finding {
         .remedy("upgrade the service's Whizbang library to June 2026 or later; until then a failing row is tried again without end")
 }
 
-/// `wrong`: what did not come out as expected in a trial of the service's functions.
+/// Reports an unknown schema. `wrong` describes an unexpected result from the trial of the service's functions.
 fn newer(unknown: &str, wrong: Option<String>) -> Finding {
     let text = format!("this version does not know {unknown}");
     match wrong {
@@ -143,7 +140,7 @@ fn verbs(needed: &[Privilege]) -> Vec<Finding> {
             verb.insert(format!("{} on {}", privilege.privilege, privilege.object));
         }
     }
-    // A verb needs what reading and recording need as well.
+    // Every verb also needs the privileges for reading and recording.
     let reading = lacking.get("read").cloned().unwrap_or_default();
     let allowed: Vec<&str> = lacking
         .iter()
@@ -159,7 +156,7 @@ fn verbs(needed: &[Privilege]) -> Vec<Finding> {
         let more = lacks.union(&reading).count().saturating_sub(shown.len());
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
         let (status, approver) = match *verb {
-            // Who acts need not be who approves.
+            // An operator does not have to be an approver too.
             privileges::APPROVE => (Status::Note, " --approver"),
             privileges::RING => (Status::Note, ""),
             _ => (Status::Warning, ""),
@@ -232,8 +229,9 @@ fn unplaced(found: &OddRows) -> Finding {
     }
 }
 
-/// What keeps messages of the service waiting although no stream shows it, each where the schema knows the matter. `gap`: what was
-/// not looked for in the outbox.
+/// Checks for causes of delay that no stream shows, as far as they apply to this schema.
+///
+/// `gap` describes what could not be searched in the outbox.
 fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&String>) -> Vec<Finding> {
     let found = |check, status, why: Option<String>, fine: &str| match why {
         Some(why) => Finding::new(status, check, why),
@@ -263,7 +261,7 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&String>) 
     findings
 }
 
-/// Names the command that mends the earliest rows, for no list leads to such a row.
+/// Suggests a command with the ids of the earliest rows, because no list shows such rows.
 fn stateless(found: &OddRows, service: &str) -> Finding {
     let OddRows { count, earliest } = found;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();

@@ -1,4 +1,4 @@
-//! What an id names, by indexes alone.
+//! Looks up an id using indexes only.
 
 use uuid::Uuid;
 
@@ -11,9 +11,6 @@ use crate::store::service::{dead_letters, other_ids, work_rows};
 use crate::store::{Decoded, ReadTx};
 
 /// The dead letters, rows and whatever else the id names.
-///
-/// # Errors
-/// What the database runs into.
 pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
     let mut groups = Vec::new();
     if tx.capabilities().dead_letters() {
@@ -42,7 +39,7 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
     let service = tx.capabilities().service.clone();
     match other_ids::find(tx, &[id]).await?.remove(&id) {
         Some(OtherId::Message { .. }) | None => {}
-        // The record repeats what its dead letter says.
+        // Our record would only repeat what the dead letter says.
         Some(OtherId::Recorded { .. }) if !groups.is_empty() => {}
         Some(other) => {
             let commands = other.commands(id).into_iter();

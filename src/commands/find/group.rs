@@ -1,41 +1,41 @@
-//! What was found, put together: rows of one place that have the text at the same place inside of them are one line, with one
-//! command for all of them.
+//! Groups the hits of a search.
+//!
+//! Rows of one table that contain the text in the same field become one line, with one command for all of them.
 
 use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
-use crate::commands::replay::Outlook;
+use crate::changes::verbs::replay::Outlook;
 use crate::domain::printed::{Command, command, quote};
-use crate::domain::sought::{Found, Sought};
+use crate::domain::sought::{SearchText, TextMatch};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::service::find::{Hit, Place};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{Decoded, ReadTx};
-use crate::view::Cell;
 
-/// Ids that are written into one command.
+/// The most ids written into one command.
 const NAMED: usize = 3;
 
-/// Rows that have the text at the same place.
+/// Rows that contain the text in the same field.
 pub struct Group {
-    what: What,
+    kind: GroupKind,
     hits: Vec<Hit>,
-    /// How many stand how.
+    /// The number of rows in each state.
     standings: BTreeMap<&'static str, usize>,
-    /// Of its messages that fail, the one that was tried most often, after the number of its tries.
+    /// The tries and the id of the failing message that was tried most often.
     worst: Option<(i32, Uuid)>,
     /// What a replay would do with each dead letter, where that was judged.
     replays: Vec<Outlook>,
     /// What is in the way of the messages, and what frees them.
     advice: Vec<String>,
-    /// Whether others wait behind what is in the way.
+    /// Whether other messages wait behind the blocker.
     holds_up_others: bool,
 }
 
-enum What {
-    Rows(Place, Inside),
+enum GroupKind {
+    Rows(Place, MatchedField),
     /// Something else that has this id, with what to run next.
     Other {
         id: Option<Uuid>,
@@ -44,29 +44,26 @@ enum What {
     },
 }
 
-/// Where the text is.
+/// Where in a row the text was found.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Inside {
+enum MatchedField {
     Id,
     Error,
-    At(Found),
+    At(TextMatch),
 }
 
-/// Puts the hits of a place together, in the order of the newest of each, and looks how they stand.
-///
-/// # Errors
-/// What the database runs into.
+/// Groups the hits of one place and looks up their states. Groups are ordered by their newest hit.
 pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Result<Vec<Group>> {
     let standings = standings(tx, place, &hits).await?;
-    let mut groups: Vec<(Inside, Group)> = Vec::new();
+    let mut groups: Vec<(MatchedField, Group)> = Vec::new();
     for hit in hits {
         let inside = match &hit.inside {
-            _ if hit.by_id => Inside::Id,
-            Some(found) => Inside::At(found.clone()),
-            None => Inside::Error,
+            _ if hit.by_id => MatchedField::Id,
+            Some(found) => MatchedField::At(found.clone()),
+            None => MatchedField::Error,
         };
         let index = groups.iter().position(|(known, _)| *known == inside).unwrap_or_else(|| {
-            groups.push((inside.clone(), Group::new(What::Rows(place, inside))));
+            groups.push((inside.clone(), Group::new(GroupKind::Rows(place, inside))));
             groups.len() - 1
         });
         let group = &mut groups[index].1;
@@ -78,7 +75,7 @@ pub async fn of_hits(tx: &mut ReadTx<'_>, place: Place, hits: Vec<Hit>) -> Resul
     Ok(groups.into_iter().map(|(_, group)| group).collect())
 }
 
-/// How each stands and, of a message that fails, how often it was tried.
+/// The state of each hit and, for a failing message, its number of tries.
 async fn standings(
     tx: &mut ReadTx<'_>,
     place: Place,
@@ -111,9 +108,9 @@ async fn standings(
 }
 
 impl Group {
-    fn new(what: What) -> Self {
+    fn new(kind: GroupKind) -> Self {
         Self {
-            what,
+            kind,
             hits: Vec::new(),
             standings: BTreeMap::new(),
             worst: None,
@@ -123,22 +120,20 @@ impl Group {
         }
     }
 
-    /// Something that is no row, by its id.
+    /// A group for an id that names something other than a row.
     pub fn of_other(id: Uuid, name: &'static str, next: Vec<String>) -> Self {
-        Self::new(What::Other { id: Some(id), name, next })
+        Self::new(GroupKind::Other { id: Some(id), name, next })
     }
 
-    /// A saga.
     pub fn of_saga(kind: &str, saga: &str) -> Self {
         let show = command!("saga show {} --saga {}", quote(saga), quote(kind));
-        Self::new(What::Other { id: None, name: "saga", next: vec![show.line()] })
+        Self::new(GroupKind::Other { id: None, name: "saga", next: vec![show.line()] })
     }
 
-    /// The work table that its rows are in.
     pub fn table(&self) -> Option<WorkTable> {
-        match self.what {
-            What::Rows(place, _) => place.table(),
-            What::Other { .. } => None,
+        match self.kind {
+            GroupKind::Rows(place, _) => place.table(),
+            GroupKind::Other { .. } => None,
         }
     }
 
@@ -147,43 +142,42 @@ impl Group {
         self.hits.iter().filter(|_| self.table().is_some()).filter_map(|hit| hit.stream_id)
     }
 
-    /// Of its messages that fail, the one that was tried most often.
+    /// The failing message that was tried most often.
     pub fn failing(&self) -> Option<&Hit> {
         let (_, id) = self.worst?;
         self.hits.iter().find(|hit| hit.id == id)
     }
 
-    /// Takes what is in the way of its messages, with the commands that free them; and whether others wait behind it.
-    pub fn take_advice(&mut self, advice: Vec<String>, holds_up_others: bool) {
+    /// Adds an explanation of what blocks the messages, with the commands that free them.
+    pub fn add_advice(&mut self, advice: Vec<String>, holds_up_others: bool) {
         self.holds_up_others |= holds_up_others && !advice.is_empty();
         self.advice.extend(advice);
     }
 
-    /// Whether others wait behind what is in the way of its messages.
     pub fn holds_up_others(&self) -> bool {
         self.holds_up_others
     }
 
-    /// Its dead letters, where there are no more than `most`.
+    /// The group's dead letters, or none if there are more than `most`.
     pub fn letters(&self, most: usize) -> Vec<Uuid> {
-        match self.what {
-            What::Rows(Place::DeadLetters, _) if self.hits.len() <= most => {
+        match self.kind {
+            GroupKind::Rows(Place::DeadLetters, _) if self.hits.len() <= most => {
                 self.hits.iter().map(|hit| hit.id).collect()
             }
             _ => Vec::new(),
         }
     }
 
-    /// Takes what a replay would do with its dead letters.
+    /// Stores what a replay would do with the group's dead letters.
     pub fn judge(&mut self, outlooks: &BTreeMap<Uuid, Outlook>) {
         let letters = self.letters(usize::MAX);
         self.replays = letters.iter().filter_map(|letter| outlooks.get(letter)).cloned().collect();
     }
 
-    /// Takes the rows of another group, where they are of the same table and have the text at the same place.
+    /// Merges `other` into this group if table and field are the same. Otherwise hands it back.
     pub fn join(&mut self, other: Self) -> Option<Self> {
-        let same = match (&self.what, &other.what) {
-            (What::Rows(place, inside), What::Rows(others, others_inside)) => {
+        let same = match (&self.kind, &other.kind) {
+            (GroupKind::Rows(place, inside), GroupKind::Rows(others, others_inside)) => {
                 place.name() == others.name() && inside == others_inside
             }
             _ => false,
@@ -199,41 +193,43 @@ impl Group {
         None
     }
 
-    /// Its row of the report.
-    pub fn cells(self, service: &str, sought: &Sought) -> Vec<Cell> {
-        let next = self.next(service, sought);
-        let (name, inside) = match &self.what {
-            What::Rows(place, inside) => (place.name(), Some(inside)),
-            What::Other { name, .. } => (*name, None),
-        };
-        let found_in = match inside {
-            None | Some(Inside::Id) => "id",
-            Some(Inside::Error) => "error",
-            Some(Inside::At(found)) => &found.path,
-        };
-        let first = self.hits.first();
-        let id = match self.what {
-            What::Other { id, .. } => id,
-            What::Rows(..) => first.map(|hit| hit.id),
-        };
-        let ids: Vec<String> = self.hits.iter().map(|hit| hit.id.to_string()).collect();
-        vec![
-            service.into(),
-            i64::try_from(self.hits.len().max(1)).unwrap_or(i64::MAX).into(),
-            name.into(),
-            found_in.into(),
-            self.hits.iter().map(|hit| hit.at).max().into(),
-            self.standing().into(),
-            id.into(),
-            if ids.is_empty() { Cell::None } else { ids.into() },
-            first.and_then(|hit| hit.message_type.clone()).into(),
-            first.and_then(|hit| hit.stream_id).into(),
-            next.into(),
-        ]
+    pub fn hits(&self) -> &[Hit] {
+        &self.hits
     }
 
-    /// `held`, or `held 3, given up 1`, those that are most first.
-    fn standing(&self) -> Option<String> {
+    /// The number of rows, or 1 for something that is not a row.
+    pub fn count(&self) -> i64 {
+        i64::try_from(self.hits.len().max(1)).unwrap_or(i64::MAX)
+    }
+
+    pub fn place_name(&self) -> &'static str {
+        match self.kind {
+            GroupKind::Rows(place, _) => place.name(),
+            GroupKind::Other { name, .. } => name,
+        }
+    }
+
+    pub fn found_in(&self) -> &str {
+        match &self.kind {
+            GroupKind::Other { .. } | GroupKind::Rows(_, MatchedField::Id) => "id",
+            GroupKind::Rows(_, MatchedField::Error) => "error",
+            GroupKind::Rows(_, MatchedField::At(found)) => &found.path,
+        }
+    }
+
+    pub fn first_id(&self) -> Option<Uuid> {
+        match self.kind {
+            GroupKind::Other { id, .. } => id,
+            GroupKind::Rows(..) => self.hits.first().map(|hit| hit.id),
+        }
+    }
+
+    pub fn ids(&self) -> Option<Vec<String>> {
+        (!self.hits.is_empty()).then(|| self.hits.iter().map(|hit| hit.id.to_string()).collect())
+    }
+
+    /// `held`, or `held 3, given up 1` with the most frequent state first.
+    pub fn standing(&self) -> Option<String> {
         let mut standings: Vec<(&str, usize)> =
             self.standings.iter().map(|(name, count)| (*name, *count)).collect();
         standings.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
@@ -264,12 +260,12 @@ impl Group {
         }
     }
 
-    /// What to run next, and what to know before.
-    fn next(&self, service: &str, sought: &Sought) -> Vec<String> {
+    /// The commands to run next, and what to know before running them.
+    pub fn next(&self, service: &str, sought: &SearchText) -> Vec<String> {
         let of = |command: Command| command.of(service).line();
-        let (place, inside) = match &self.what {
-            What::Other { next, .. } => return next.clone(),
-            What::Rows(place, inside) => (*place, inside),
+        let (place, inside) = match &self.kind {
+            GroupKind::Other { next, .. } => return next.clone(),
+            GroupKind::Rows(place, inside) => (*place, inside),
         };
         let Some(newest) = self.hits.first() else { return Vec::new() };
         let id = self.failing().unwrap_or(newest).id;
@@ -315,14 +311,14 @@ impl Group {
         next
     }
 
-    /// The flags that select all of them.
-    fn filter(&self, inside: &Inside, sought: &Sought) -> Option<String> {
+    /// The flags that select all rows of the group.
+    fn filter(&self, inside: &MatchedField, sought: &SearchText) -> Option<String> {
         match inside {
-            Inside::Id => None,
-            Inside::At(Found { path, value }) => {
+            MatchedField::Id => None,
+            MatchedField::At(TextMatch { path, value }) => {
                 Some(format!("--where {}", quote(&format!("{path}={}", value.as_ref()?))))
             }
-            Inside::Error => {
+            MatchedField::Error => {
                 let as_typed =
                     |hit: &Hit| hit.error.as_deref().is_some_and(|error| error.contains(sought.text()));
                 Some(match self.hits.iter().all(as_typed) {

@@ -1,4 +1,6 @@
-//! What keeps the messages waiting that were found, and the commands that free them: who looks for an order wants it to go on.
+//! Explains what blocks the messages that were found, and how to free them.
+//!
+//! Somebody who searches for an order usually wants to get it moving.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,24 +15,21 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::streams::{self, BlockedFilter};
 
-/// So many streams are explained at the most, and of more only those that are stuck.
+/// The most streams that are explained. If more were found, only stuck ones are considered.
 const EXPLAINED: usize = 3;
 
-/// How long each question may take, for the search itself has its own time.
-const IN_TIME: Duration = Duration::from_secs(1);
+/// The time limit of each query. `--within` covers only the search itself.
+const QUERY_LIMIT: Duration = Duration::from_secs(1);
 
-/// Tells the groups what is in the way of their messages.
-///
-/// # Errors
-/// What the database runs into.
-pub async fn tell(context: &mut Context<'_>, service: &str, groups: &mut [Group]) -> Result<()> {
+/// Adds advice to the groups whose messages are blocked or failing.
+pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Group]) -> Result<()> {
     let found: BTreeSet<Uuid> = groups.iter().flat_map(Group::streams).collect();
     if found.is_empty() {
         return Ok(());
     }
     let settings = &context.settings;
     let read = async |tx: &mut ReadTx<'_>| {
-        tx.limit(IN_TIME).await?;
+        tx.limit(QUERY_LIMIT).await?;
         let around = streams::circumstances(tx).await?;
         let filter = BlockedFilter {
             stalled: found.len() > EXPLAINED,
@@ -39,7 +38,7 @@ pub async fn tell(context: &mut Context<'_>, service: &str, groups: &mut [Group]
             ..BlockedFilter::default()
         };
         let blocked = streams::blocked(tx, &filter, None, &around, EXPLAINED as i64).await?;
-        // A stream may be blocked in several projections, of which one look tells.
+        // A stream may be blocked in several projections, and one diagnosis covers them all.
         let mut in_the_way: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
         for lane in blocked.lanes {
             let (_, table, stream, ..) = &lane.place;
@@ -47,11 +46,16 @@ pub async fn tell(context: &mut Context<'_>, service: &str, groups: &mut [Group]
             let others = lane.followers.is_some_and(|waiting| waiting > 0);
             *in_the_way.entry((*stream, table)).or_default() |= others;
         }
-        let mut told = Vec::new();
+        let mut explanations = Vec::new();
         for ((stream, table), others) in in_the_way {
-            told.push((stream, table, others, blocked_one::advice(tx, stream, table, settings).await?));
+            explanations.push((
+                stream,
+                table,
+                others,
+                blocked_one::advice(tx, stream, table, settings).await?,
+            ));
         }
-        Ok(told)
+        Ok(explanations)
     };
     let mut explained = BTreeSet::new();
     for (stream, table, others, advice) in context.store.read_of(service, read).await? {
@@ -59,7 +63,7 @@ pub async fn tell(context: &mut Context<'_>, service: &str, groups: &mut [Group]
         let of_stream = |group: &Group| group.streams().any(|one| one == stream);
         let same = groups.iter().position(|group| group.table() == Some(table) && of_stream(group));
         if let Some(group) = same.or_else(|| groups.iter().position(of_stream)) {
-            groups[group].take_advice(advice, others);
+            groups[group].add_advice(advice, others);
         }
     }
     // A message may fail for ever in a stream that does not count as stuck.
@@ -69,10 +73,10 @@ pub async fn tell(context: &mut Context<'_>, service: &str, groups: &mut [Group]
     });
     for (id, table, group) in failing.take(EXPLAINED) {
         let read = async |tx: &mut ReadTx<'_>| {
-            tx.limit(IN_TIME).await?;
+            tx.limit(QUERY_LIMIT).await?;
             blocked_one::advice(tx, id, table, settings).await
         };
-        group.take_advice(context.store.read_of(service, read).await?, false);
+        group.add_advice(context.store.read_of(service, read).await?, false);
     }
     Ok(())
 }

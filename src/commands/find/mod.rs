@@ -1,4 +1,4 @@
-//! `whizbang find`: where a text is, how that stands, and what to do next.
+//! `whizbang find`: which messages contain a text, what state they are in, and what to do next.
 
 mod by_id;
 mod group;
@@ -11,19 +11,20 @@ use clap::{Args, ValueEnum};
 use serde_json::{Value, json};
 
 use self::group::Group;
-use crate::commands::replay::outlooks;
+use crate::changes::verbs::replay::outlooks;
 use crate::context::Context;
 use crate::domain::printed::{command, quote};
-use crate::domain::sought::Sought;
+use crate::domain::scope::Scope;
+use crate::domain::sought::SearchText;
 use crate::domain::tools::duration::exact;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::service::find::{ENOUGH, Place, Searched, search};
+use crate::store::ReadTx;
+use crate::store::service::find::{ENOUGH, Place, SearchOutcome, search};
 use crate::store::service::sagas;
-use crate::store::{ReadTx, Scope};
-use crate::view::{Column, Kind, Shape, Summary};
+use crate::view::{Column, InService, Kind, Shape, Summary};
 
-/// Dead letters that are judged for a replay: more would take long, and a list tells more of them.
+/// The largest group that is judged for a replay. More would take long, and `dlq list` suits them better.
 const JUDGED: usize = 50;
 
 #[derive(Args, Clone, Debug)]
@@ -36,12 +37,12 @@ pub struct Find {
     within: Duration,
     /// Look only there, and inside of messages even where the text is a known id
     #[arg(long = "in", value_enum, value_name = "PLACE")]
-    places: Vec<Where>,
+    places: Vec<SearchArea>,
 }
 
 /// Where to look.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Where {
+enum SearchArea {
     /// Dead letters
     DeadLetters,
     /// Rows of outbox, inbox and projections
@@ -50,7 +51,7 @@ enum Where {
     Events,
 }
 
-impl Where {
+impl SearchArea {
     const fn of(place: Place) -> Self {
         match place {
             Place::DeadLetters => Self::DeadLetters,
@@ -59,7 +60,7 @@ impl Where {
         }
     }
 
-    /// As `--in` takes it.
+    /// The value of `--in`.
     const fn name(self) -> &'static str {
         match self {
             Self::DeadLetters => "dead-letters",
@@ -68,7 +69,7 @@ impl Where {
         }
     }
 
-    /// What was looked at, in a sentence.
+    /// The plural noun for use in a sentence.
     const fn rows(self) -> &'static str {
         match self {
             Self::DeadLetters => "dead letters",
@@ -79,24 +80,21 @@ impl Where {
 }
 
 /// What was found in one service, and how far each place was searched.
-struct Looked {
+struct ServiceResults {
     service: String,
     groups: Vec<Group>,
-    searched: Vec<(Place, Searched)>,
+    searched: Vec<(Place, SearchOutcome)>,
 }
 
 impl Find {
-    /// Looks where trouble is first, then at what waits, then in the event store.
-    ///
-    /// # Errors
-    /// Usage where there is no text; what the store runs into.
+    /// Searches failed messages first, then waiting ones, then the event store.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let sought = Sought::new(&self.text.join(" ")).ok_or_else(|| {
+        let sought = SearchText::new(&self.text.join(" ")).ok_or_else(|| {
             Error::usage("there is nothing to look for")
                 .hint("give an order number, a tenant, an id or a part of an error")
         })?;
         let begun = Clock::now();
-        // A time limit that no clock holds is none.
+        // A limit that overflows the clock is as good as no limit.
         let end = begun.checked_add(self.within).unwrap_or(begun + Duration::from_secs(86_400));
         let named = match context.store.scope() {
             Scope::Only => Some(1),
@@ -104,7 +102,7 @@ impl Find {
             Scope::All => None,
         };
         let (mut done, mut homes) = (0, BTreeSet::new());
-        let mut looked = context
+        let mut results = context
             .store
             .read_each(async |tx| {
                 let services = named.unwrap_or(tx.capabilities().services.len());
@@ -113,67 +111,73 @@ impl Find {
                 done += 1;
                 // Era B: every service of the database reads the same table.
                 let first = homes.insert(tx.capabilities().dead_letter_home().to_owned());
-                self.look(tx, &sought, Clock::now() + share, first).await
+                self.search_service(tx, &sought, Clock::now() + share, first).await
             })
             .await?;
         context.adopt_server_clock();
-        for Looked { service, groups, .. } in &mut looked {
-            // What was found is worth more than what would help.
-            if let Err(error) = in_the_way::tell(context, service, groups).await {
+        for ServiceResults { service, groups, .. } in &mut results {
+            // The hits matter more than the advice, so a failure here is only a note.
+            if let Err(error) = in_the_way::advise(context, service, groups).await {
                 context.console.note(&format!("what is in the way of these messages is not known: {error}"));
             }
-            // What frees several messages comes first.
+            // Advice that frees several messages comes first.
             groups.sort_by_key(|group| !group.holds_up_others());
         }
-        self.judge(context, &mut looked).await?;
+        self.judge(context, &mut results).await?;
         let sagas = self.sagas(context, &sought).await?;
-        self.report(context, &sought, looked, sagas)
+        self.report(context, &sought, results, sagas)
     }
 
-    async fn look(&self, tx: &mut ReadTx<'_>, sought: &Sought, end: Clock, first: bool) -> Result<Looked> {
+    async fn search_service(
+        &self,
+        tx: &mut ReadTx<'_>,
+        sought: &SearchText,
+        end: Clock,
+        first: bool,
+    ) -> Result<ServiceResults> {
         let service = tx.capabilities().service.clone();
-        let mut looked = Looked { service, groups: Vec::new(), searched: Vec::new() };
+        let mut results = ServiceResults { service, groups: Vec::new(), searched: Vec::new() };
         if let Some(id) = sought.id().filter(|_| self.places.is_empty()) {
-            looked.groups = by_id::find(tx, id).await?;
-            // What an index finds is the answer; its id stands in many a message besides.
-            if !looked.groups.is_empty() {
-                return Ok(looked);
+            results.groups = by_id::find(tx, id).await?;
+            // An index hit is the answer. A text search would only add the many messages that mention the id.
+            if !results.groups.is_empty() {
+                return Ok(results);
             }
         }
         for place in Place::ALL {
-            let wanted = self.places.is_empty() || self.places.contains(&Where::of(place));
+            let wanted = self.places.is_empty() || self.places.contains(&SearchArea::of(place));
             if !wanted || place == Place::DeadLetters && !first {
                 continue;
             }
-            // A large table must not hide those behind it.
+            // A large table must not use up the time of those after it.
             let now = Clock::now();
             let left = end.saturating_duration_since(now);
             let until = if Some(&place) == Place::ALL.last() { end } else { now + left / 2 };
             let mut searched = search(tx, place, sought, until).await?;
             let hits = std::mem::take(&mut searched.hits);
             for group in group::of_hits(tx, place, hits).await? {
-                let apart = looked.groups.iter_mut().try_fold(group, |group, known| known.join(group));
-                looked.groups.extend(apart);
+                let apart = results.groups.iter_mut().try_fold(group, |group, known| known.join(group));
+                results.groups.extend(apart);
             }
-            looked.searched.push((place, searched));
+            results.searched.push((place, searched));
         }
-        Ok(looked)
+        Ok(results)
     }
 
-    /// Says of the dead letters what a replay would do.
-    async fn judge(&self, context: &mut Context<'_>, looked: &mut [Looked]) -> Result<()> {
-        let letters = looked.iter().flat_map(|looked| {
+    /// Works out what a replay would do with the dead letters that were found.
+    async fn judge(&self, context: &mut Context<'_>, results: &mut [ServiceResults]) -> Result<()> {
+        let letters = results.iter().flat_map(|results| {
             let of = |group: &Group| group.letters(JUDGED);
-            looked.groups.iter().flat_map(of).map(|letter| (looked.service.clone(), letter))
+            results.groups.iter().flat_map(of).map(|letter| (results.service.clone(), letter))
         });
         let letters: Vec<_> = letters.collect();
         let outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
-        looked.iter_mut().flat_map(|looked| &mut looked.groups).for_each(|group| group.judge(&outlooks));
+        results.iter_mut().flat_map(|results| &mut results.groups).for_each(|group| group.judge(&outlooks));
         Ok(())
     }
 
-    /// The sagas whose id it is. A query that fails says so elsewhere: this one only looks.
-    async fn sagas(&self, context: &mut Context<'_>, sought: &Sought) -> Result<Vec<Group>> {
+    /// The sagas whose id is the text. A failing query is ignored here, because other commands report it.
+    async fn sagas(&self, context: &mut Context<'_>, sought: &SearchText) -> Result<Vec<Group>> {
         let mut found = Vec::new();
         if !self.places.is_empty() || context.store.scope().several() {
             return Ok(found);
@@ -190,13 +194,13 @@ impl Find {
     fn report(
         &self,
         context: &mut Context<'_>,
-        sought: &Sought,
-        looked: Vec<Looked>,
+        sought: &SearchText,
+        results: Vec<ServiceResults>,
         sagas: Vec<Group>,
     ) -> Result<ExitStatus> {
-        let searched: Vec<Value> = looked
+        let searched: Vec<Value> = results
             .iter()
-            .flat_map(|looked| looked.searched.iter().map(move |one| (&looked.service, one)))
+            .flat_map(|results| results.searched.iter().map(move |one| (&results.service, one)))
             .map(|(service, (place, searched))| {
                 json!({"service": service, "place": place.name(), "rows": searched.rows, "complete": searched.complete})
             })
@@ -206,19 +210,26 @@ impl Find {
             ("within".to_owned(), json!(humantime::format_duration(self.within).to_string())),
             ("searched".to_owned(), Value::Array(searched)),
         ]);
-        let extents = extents(&looked);
-        let rows: Vec<_> = looked
+        let extents = extents(&results);
+        let line = |service: &str, group: Group| {
+            InService::new(service, SearchLine { group, sought: sought.clone() })
+        };
+        let rows: Vec<_> = results
             .into_iter()
-            .flat_map(|looked| {
-                let service = looked.service;
-                looked.groups.into_iter().map(move |group| group.cells(&service, sought))
+            .flat_map(|results| {
+                let service = results.service;
+                results.groups.into_iter().map(move |group| line(&service, group))
             })
-            .chain(sagas.into_iter().map(|group| group.cells("", sought)))
+            .chain(sagas.into_iter().map(|group| line("", group)))
             .collect();
         let nothing = rows.is_empty();
-        let status = context.emit(&KIND, rows, &summary)?;
+        let status = context.emit(&KIND, &rows, &summary)?;
         if nothing && context.console.layout().is_for_people() {
-            context.console.print(&format!("Nothing has `{}`.\n{}.\n", sought.text(), told(&extents)))?;
+            context.console.print(&format!(
+                "Nothing has `{}`.\n{}.\n",
+                sought.text(),
+                describe_extents(&extents)
+            ))?;
         }
         for extent in extents.iter().filter(|extent| !extent.complete) {
             let place = extent.place;
@@ -237,7 +248,7 @@ impl Find {
         Ok(status)
     }
 
-    /// A time limit that is worth another try.
+    /// The time limit to suggest for another try.
     fn longer(&self) -> String {
         humantime::format_duration(self.within.saturating_mul(12).max(Duration::from_secs(60)))
             .to_string()
@@ -247,18 +258,18 @@ impl Find {
 
 /// How far a place was searched, over all services.
 struct Extent {
-    place: Where,
+    place: SearchArea,
     rows: i64,
     complete: bool,
     /// Whether some search ended because it had found enough.
     enough: bool,
 }
 
-fn extents(looked: &[Looked]) -> Vec<Extent> {
+fn extents(results: &[ServiceResults]) -> Vec<Extent> {
     let mut extents: Vec<Extent> = Vec::new();
-    for (place, searched) in looked.iter().flat_map(|looked| &looked.searched) {
-        let place = Where::of(*place);
-        let &Searched { rows, complete, enough, .. } = searched;
+    for (place, searched) in results.iter().flat_map(|results| &results.searched) {
+        let place = SearchArea::of(*place);
+        let &SearchOutcome { rows, complete, enough, .. } = searched;
         match extents.iter_mut().find(|extent| extent.place == place) {
             Some(extent) => {
                 extent.rows += rows;
@@ -272,7 +283,7 @@ fn extents(looked: &[Looked]) -> Vec<Extent> {
 }
 
 /// `Looked at 40 dead letters and 12 events`
-fn told(extents: &[Extent]) -> String {
+fn describe_extents(extents: &[Extent]) -> String {
     let seen: Vec<String> =
         extents.iter().map(|extent| format!("{} {}", extent.rows, extent.place.rows())).collect();
     match seen.split_last() {
@@ -282,29 +293,42 @@ fn told(extents: &[Extent]) -> String {
     }
 }
 
-/// The report of `find`.
-pub static KIND: Kind = Kind {
+/// A group of hits, with the search text that its suggested commands repeat.
+pub struct SearchLine {
+    group: Group,
+    sought: SearchText,
+}
+
+pub static KIND: Kind<InService<SearchLine>> = Kind {
     name: "found",
     version: 1,
     doc: "Rows of one place that have the text at the same place inside of them",
     columns: &[
-        Column::service(),
-        Column::new("count", "how many there are").right(),
+        InService::SERVICE,
+        Column::new("count", "how many there are").right().shows(|line| line.group.count().into()),
         Column::new(
             "place",
             "where they are: dead-letters, outbox, inbox, perspective or events; of an id also event, stream, operation, schedule, instance, record or saga",
-        ),
+        )
+        .shows(|line| line.group.place_name().into()),
         Column::new(
             "found_in",
             "where inside of them the text is: id, error, or a place as `--where` takes it",
-        ),
-        Column::new("at", "when the newest of them died or was stored"),
-        Column::new("standing", "how they stand, each with its number where that differs"),
-        Column::new("id", "the first of them: those that failed come first, then the newest").wide(),
-        Column::new("ids", "all of them").wide(),
-        Column::new("message_type", "message type of the first; the perspective of a projection").wide(),
-        Column::new("stream_id", "stream of the first").wide(),
-        Column::new("next", "the next command to run, and what to know before"),
+        )
+        .shows(|line| line.group.found_in().into()),
+        Column::new("at", "when the newest of them died or was stored")
+            .shows(|line| line.group.hits().iter().map(|hit| hit.at).max().into()),
+        Column::new("standing", "how they stand, each with its number where that differs")
+            .shows(|line| line.group.standing().into()),
+        Column::new("id", "the first of them: those that failed come first, then the newest").wide()
+            .shows(|line| line.group.first_id().into()),
+        Column::new("ids", "all of them").wide().shows(|line| line.group.ids().into()),
+        Column::new("message_type", "message type of the first; the perspective of a projection").wide()
+            .shows(|line| line.group.hits().first().and_then(|hit| hit.message_type.clone()).into()),
+        Column::new("stream_id", "stream of the first").wide()
+            .shows(|line| line.group.hits().first().and_then(|hit| hit.stream_id).into()),
+        Column::new("next", "the next command to run, and what to know before")
+            .shows(|line| line.group.next(&line.service, &line.sought).into()),
     ],
     id: "id",
     shape: Shape::Advice,

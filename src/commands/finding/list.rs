@@ -1,5 +1,5 @@
-//! `whizbang finding list`: what the checks of invariants found, newest first unless asked otherwise. Needs no service, only our
-//! own schema.
+//! `whizbang finding list`: findings of invariant checks, newest first by default. It needs only our own schema, not a
+//! service.
 
 use std::cell::OnceCell;
 
@@ -13,12 +13,13 @@ use crate::domain::finding::{Finding, STATES};
 use crate::domain::invariant::Severity;
 use crate::domain::order::{TimeOrder, TimePlace};
 use crate::domain::printed::command;
+use crate::domain::scope::Scope;
 use crate::domain::tools::instant::Instant;
 use crate::error::{ExitStatus, Result};
 use crate::flags::moment::bound;
 use crate::store::record::findings::{self, FindingFilter};
-use crate::store::{ReadTx, Scope};
-use crate::view::{Cell, Column, Kind, Shape};
+use crate::store::{Decoded, ReadTx};
+use crate::view::{Column, InService, Kind, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
 pub struct List {
@@ -31,7 +32,7 @@ pub struct List {
     page: PageFlags,
 }
 
-// Which findings. All conditions have to match; of a repeated flag any value will do.
+// All conditions must match. A repeated flag matches any of its values.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 struct FilterFlags {
@@ -56,10 +57,6 @@ struct FilterFlags {
 }
 
 impl List {
-    /// Lists findings.
-    ///
-    /// # Errors
-    /// Schema (7) where our own schema keeps none.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let FilterFlags { invariants, since, until, states, severities, sagas } = self.filter;
         let (since, until) = (bound("--since", since)?, bound("--until", until)?);
@@ -74,7 +71,7 @@ impl List {
     }
 }
 
-/// The services that are named; none means all.
+/// The services that the user named. An empty list means all.
 pub(super) fn services(context: &Context<'_>) -> Vec<String> {
     match context.store.scope() {
         Scope::Named(services) => services.clone(),
@@ -85,7 +82,7 @@ pub(super) fn services(context: &Context<'_>) -> Vec<String> {
 struct Findings {
     filter: FindingFilter,
     order: TimeOrder,
-    /// The first that was shown.
+    /// The first finding shown.
     first: OnceCell<Uuid>,
 }
 
@@ -94,9 +91,10 @@ type Place = TimePlace<(Instant, Uuid)>;
 
 impl listing::List for Findings {
     type Row = Finding;
+    type Line = Finding;
     type Key = Place;
 
-    fn kind(&self) -> &'static Kind {
+    fn kind(&self) -> &'static Kind<InService<Finding>> {
         &KIND
     }
 
@@ -109,6 +107,7 @@ impl listing::List for Findings {
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
+        _shown: &Shown,
     ) -> Result<Vec<Finding>> {
         findings::list(tx, &self.filter, self.order, after.map(|after| *after.key.key()), limit).await
     }
@@ -121,64 +120,59 @@ impl listing::List for Findings {
         place.order() == self.order
     }
 
-    fn cells(&self, row: Finding, _service: &str) -> Vec<Cell> {
+    fn note_shown(&self, row: &Finding) {
         self.first.get_or_init(|| row.finding_id);
-        vec![
-            row.finding_id.into(),
-            row.invariant.into(),
-            row.key.into(),
-            row.state.into(),
-            row.severity.into(),
-            row.first_seen_at.into(),
-            row.last_seen_at.into(),
-            row.saga_id.into(),
-            row.occurrences.into(),
-            row.details.into(),
-            row.service.into(),
-            row.saga.into(),
-            row.repair.into(),
-            row.reopened.into(),
-            row.changed_at.into(),
-            row.checked_at.into(),
-            row.needs_approval.into(),
-            row.evidence.into(),
-            row.operation_id.into(),
-        ]
+    }
+
+    fn line(&self, row: Finding) -> Decoded<Finding> {
+        Decoded::Read(row)
     }
 }
 
-/// The report of `finding list`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<Finding>> = Kind {
     name: "invariant-findings",
     version: 1,
     doc: "One finding: something that violated an invariant, and what became of it",
     columns: &[
-        Column::new("finding_id", "the finding").spare_last(),
-        Column::new("invariant", "the invariant").whole(),
-        Column::new("key", "what violated it: a saga, a message, or what the query calls its key").whole(),
+        Column::new("finding_id", "the finding").spare_last().shows(|finding| finding.finding_id.into()),
+        Column::new("invariant", "the invariant").whole().shows(|finding| finding.invariant.clone().into()),
+        Column::new("key", "what violated it: a saga, a message, or what the query calls its key").whole()
+            .shows(|finding| finding.key.clone().into()),
         Column::new(
             "state",
             "open, closed (the last check did not find it again) or resolved (a person settled it, and it has not changed since)",
-        ),
-        Column::new("severity", "warning or critical").spare(),
-        Column::new("first_seen_at", "when a check first saw it").spare_last(),
-        Column::new("last_seen_at", "when a check last saw it").spare(),
-        Column::new("saga_id", "the saga that it is about"),
-        Column::new("occurrences", "how many checks saw it").right().spare(),
-        Column::new("details", "what the query last said about it").spare(),
-        Column::new("service", "schema of the service").wide(),
-        Column::new("saga", "name of the saga").wide(),
-        Column::new("repair", "compensate, probe-and-complete or human").wide(),
-        Column::new("reopened", "how often it was opened again").wide().right(),
-        Column::new("changed_at", "since when it is in its state").wide(),
-        Column::new("checked_at", "when a check last looked for it").wide(),
+        ).shows(|finding| finding.state.clone().into()),
+        Column::new("severity", "warning or critical").spare()
+            .shows(|finding| finding.severity.clone().into()),
+        Column::new("first_seen_at", "when a check first saw it").spare_last()
+            .shows(|finding| finding.first_seen_at.into()),
+        Column::new("last_seen_at", "when a check last saw it").spare()
+            .shows(|finding| finding.last_seen_at.into()),
+        Column::new("saga_id", "the saga that it is about").shows(|finding| finding.saga_id.clone().into()),
+        Column::new("occurrences", "how many checks saw it").right().spare()
+            .shows(|finding| finding.occurrences.into()),
+        Column::new("details", "what the query last said about it").spare()
+            .shows(|finding| finding.details.clone().into()),
+        Column::new("service", "schema of the service").wide()
+            .shows(|finding| finding.row.service.clone().into()),
+        Column::new("saga", "name of the saga").wide().shows(|finding| finding.saga.clone().into()),
+        Column::new("repair", "compensate, probe-and-complete or human").wide()
+            .shows(|finding| finding.repair.clone().into()),
+        Column::new("reopened", "how often it was opened again").wide().right()
+            .shows(|finding| finding.reopened.into()),
+        Column::new("changed_at", "since when it is in its state").wide()
+            .shows(|finding| finding.changed_at.into()),
+        Column::new("checked_at", "when a check last looked for it").wide()
+            .shows(|finding| finding.checked_at.into()),
         Column::new(
             "needs_approval",
             "whether a second person has to agree before it is settled, for money is at risk",
         )
-        .wide(),
-        Column::new("evidence", "what a person gave as proof that it is settled").wide(),
-        Column::new("operation_id", "the operation by which a person settled it").wide(),
+        .wide().shows(|finding| finding.needs_approval.into()),
+        Column::new("evidence", "what a person gave as proof that it is settled").wide()
+            .shows(|finding| finding.evidence.clone().into()),
+        Column::new("operation_id", "the operation by which a person settled it").wide()
+            .shows(|finding| finding.operation_id.into()),
     ],
     id: "finding_id",
     shape: Shape::List,

@@ -1,4 +1,4 @@
-//! `whizbang finding ..`: what checks of invariants found, and what became of it.
+//! `whizbang finding ..`: recorded violations of invariants, and their history.
 
 pub mod list;
 pub mod resolve;
@@ -21,10 +21,6 @@ pub enum Command {
 }
 
 impl Command {
-    /// Runs the command.
-    ///
-    /// # Errors
-    /// Whatever the command runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::List(list) => list.run(context).await,

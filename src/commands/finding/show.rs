@@ -1,4 +1,4 @@
-//! `whizbang finding show`: findings in full, with what became of them.
+//! `whizbang finding show`: findings in full, with their history.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use crate::domain::tools::text::escape_terminal;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
 use crate::store::record::findings;
-use crate::view::{Cell, Column, Kind, Rows, Shape, Summary};
+use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
@@ -23,15 +23,11 @@ pub struct Show {
 }
 
 impl Show {
-    /// Shows the findings, each with its history.
-    ///
-    /// # Errors
-    /// Schema (7) where our own schema keeps none.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let services = services(context);
         let words = &self.ids;
         let ids: Vec<_> = words.iter().filter_map(|word| parse_uuid(word).ok()).collect();
-        // A key that is an id is written in one way only.
+        // Keys that are UUIDs are stored in canonical form, so search for that too.
         let keys: Vec<String> = words.iter().cloned().chain(ids.iter().map(ToString::to_string)).collect();
         let (found, changes) = context
             .store
@@ -53,14 +49,14 @@ impl Show {
         let unknown: Vec<&String> =
             words.iter().filter(|word| !found.iter().any(|finding| about(finding, word))).collect();
         let any_known = !found.is_empty();
-        let rows = found
+        let rows: Vec<_> = found
             .into_iter()
             .map(|finding| {
                 let history = histories.remove(&finding.finding_id).unwrap_or_default();
-                cells(finding, history)
+                FindingWithHistory { finding, history }
             })
             .collect();
-        let status = context.emit(&KIND, rows, &Summary::new())?;
+        let status = context.emit(&KIND, &rows, &Summary::new())?;
         for word in &unknown {
             context.console.warn(&format!("no finding is about '{}'", escape_terminal(word)));
         }
@@ -68,88 +64,68 @@ impl Show {
     }
 }
 
-fn cells(finding: Finding, history: Vec<FindingChange>) -> Vec<Cell> {
-    let next = next(&finding);
-    let change = |change: FindingChange| {
-        vec![
-            change.at.into(),
-            change.change.into(),
-            change.actor.into(),
-            change.reason.into(),
-            change.operation_id.into(),
-            change.details.into(),
-        ]
-    };
-    vec![
-        finding.finding_id.into(),
-        finding.service.into(),
-        finding.invariant.into(),
-        finding.key.into(),
-        finding.saga.into(),
-        finding.saga_id.into(),
-        finding.state.into(),
-        finding.changed_at.into(),
-        finding.severity.into(),
-        finding.repair.into(),
-        finding.needs_approval.into(),
-        finding.first_seen_at.into(),
-        finding.last_seen_at.into(),
-        finding.checked_at.into(),
-        finding.occurrences.into(),
-        finding.reopened.into(),
-        finding.evidence.into(),
-        finding.operation_id.into(),
-        next.into(),
-        finding.details.into(),
-        Rows { columns: HISTORY, rows: history.into_iter().map(change).collect() }.into(),
-    ]
+pub struct FindingWithHistory {
+    finding: Finding,
+    history: Vec<FindingChange>,
 }
 
-/// What helps, where it is open and that is known.
+/// The remedy for an open finding of a built-in invariant.
 fn next(finding: &Finding) -> Option<String> {
     let built_in = BuiltIn::ALL.into_iter().find(|known| known.name() == finding.invariant);
     built_in.filter(|_| finding.is_open()).map(|known| known.remedy(&finding.key, &finding.service))
 }
 
-const HISTORY: &[Column] = &[
-    Column::new("at", "when a check or a person changed it"),
-    Column::new("change", "opened, reopened, closed or resolved"),
-    Column::new("actor", "who settled it"),
-    Column::new("reason", "why"),
-    Column::new("operation_id", "the operation that settled it").spare(),
-    Column::new("details", "what the query said about it then").whole(),
+const HISTORY: &[Field<FindingChange>] = &[
+    Column::new("at", "when a check or a person changed it").shows(|change| change.at.into()),
+    Column::new("change", "opened, reopened, closed or resolved")
+        .shows(|change| change.change.clone().into()),
+    Column::new("actor", "who settled it").shows(|change| change.actor.clone().into()),
+    Column::new("reason", "why").shows(|change| change.reason.clone().into()),
+    Column::new("operation_id", "the operation that settled it")
+        .spare()
+        .shows(|change| change.operation_id.into()),
+    Column::new("details", "what the query said about it then")
+        .whole()
+        .shows(|change| change.details.clone().into()),
 ];
 
-/// The report of `finding show`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<FindingWithHistory> = Kind {
     name: "invariant-finding",
     version: 1,
     doc: "One finding in full",
     columns: &[
-        Column::new("finding_id", "the finding"),
-        Column::new("service", "schema of the service"),
-        Column::new("invariant", "the invariant"),
-        Column::new("key", "what violated the invariant"),
-        Column::new("saga", "name of the saga"),
-        Column::new("saga_id", "the saga that it is about"),
-        Column::new("state", "open, closed or resolved"),
-        Column::new("changed_at", "since when it is in its state"),
-        Column::new("severity", "warning or critical"),
-        Column::new("repair", "compensate, probe-and-complete or human"),
+        Column::new("finding_id", "the finding").shows(|row| row.finding.finding_id.into()),
+        Column::new("service", "schema of the service").shows(|row| row.finding.service.clone().into()),
+        Column::new("invariant", "the invariant").shows(|row| row.finding.invariant.clone().into()),
+        Column::new("key", "what violated the invariant").shows(|row| row.finding.key.clone().into()),
+        Column::new("saga", "name of the saga").shows(|row| row.finding.saga.clone().into()),
+        Column::new("saga_id", "the saga that it is about").shows(|row| row.finding.saga_id.clone().into()),
+        Column::new("state", "open, closed or resolved").shows(|row| row.finding.state.clone().into()),
+        Column::new("changed_at", "since when it is in its state").shows(|row| row.finding.changed_at.into()),
+        Column::new("severity", "warning or critical").shows(|row| row.finding.severity.clone().into()),
+        Column::new("repair", "compensate, probe-and-complete or human")
+            .shows(|row| row.finding.repair.clone().into()),
         Column::new(
             "needs_approval",
             "whether a second person has to agree before it is settled, for money is at risk",
-        ),
-        Column::new("first_seen_at", "when a check first saw it"),
-        Column::new("last_seen_at", "when a check last saw it"),
-        Column::new("checked_at", "when a check last looked for it"),
-        Column::new("occurrences", "how many checks saw it"),
-        Column::new("reopened", "how often it was opened again"),
-        Column::new("evidence", "what a person gave as proof that it is settled"),
-        Column::new("operation_id", "the operation by which a person settled it"),
-        Column::new("next", "what helps, where that is known"),
-        Column::new("details", "what the query last said about it"),
-        Column::nested("history", "what became of it, oldest first", HISTORY),
+        )
+        .shows(|row| row.finding.needs_approval.into()),
+        Column::new("first_seen_at", "when a check first saw it")
+            .shows(|row| row.finding.first_seen_at.into()),
+        Column::new("last_seen_at", "when a check last saw it").shows(|row| row.finding.last_seen_at.into()),
+        Column::new("checked_at", "when a check last looked for it")
+            .shows(|row| row.finding.checked_at.into()),
+        Column::new("occurrences", "how many checks saw it").shows(|row| row.finding.occurrences.into()),
+        Column::new("reopened", "how often it was opened again").shows(|row| row.finding.reopened.into()),
+        Column::new("evidence", "what a person gave as proof that it is settled")
+            .shows(|row| row.finding.evidence.clone().into()),
+        Column::new("operation_id", "the operation by which a person settled it")
+            .shows(|row| row.finding.operation_id.into()),
+        Column::new("next", "what helps, where that is known").shows(|row| next(&row.finding).into()),
+        Column::new("details", "what the query last said about it")
+            .shows(|row| row.finding.details.clone().into()),
+        Column::nested("history", "what became of it, oldest first", &HISTORY)
+            .shows(|row| Rows::of(HISTORY, &row.history).into()),
     ],
     id: "finding_id",
     shape: Shape::Record,

@@ -1,4 +1,4 @@
-//! `whizbang invariant check`: runs the queries, says what violates, and keeps it as findings.
+//! `whizbang invariant check`: runs the queries, reports violations, and records them as findings.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant as Clock};
@@ -15,13 +15,13 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::Origin;
-use crate::store::record::findings::{Checked, Recorded};
+use crate::store::record::findings::{InvariantCheck, RecordedFinding};
 use crate::store::service::invariants::{self, Answer};
 use crate::view::{Cell, Column, Kind, Shape, Summary};
 
-/// How long a query may take that has no limit of its own, where nothing else was asked for.
+/// The time limit for a query, unless the invariant or the user sets one.
 const LIMIT: Duration = Duration::from_secs(5);
-/// How many violations of an invariant are told of.
+/// How many violations of each invariant are shown.
 const EXAMPLES: usize = 3;
 
 #[derive(Args, Clone, Debug)]
@@ -40,15 +40,11 @@ pub struct Check {
 }
 
 impl Check {
-    /// Checks each invariant of each service, each in a transaction of its own: one that cannot be checked is unknown, and
-    /// the others are checked all the same. Gives 1 where something violates that no person has settled, else 3 where
-    /// something could not be checked.
+    /// Checks each invariant of each service in its own transaction, so that a failed query does not stop the others.
     ///
-    /// # Errors
-    /// Usage for a name that is none; conflict (6) where another run goes on; schema (7) where there is nothing to keep
-    /// findings in; unavailable (8).
+    /// Exits with 1 if there are unsettled violations, or else with 3 if an invariant could not be checked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().visible(&KIND)?;
+        context.console.layout().shown(&KIND)?;
         let invariants = selection::named(context, &self.names)?;
         let record = !self.no_record;
         let services = services(context, record).await?;
@@ -65,7 +61,6 @@ impl Check {
     }
 }
 
-/// The services of the scope.
 async fn services(context: &mut Context<'_>, record: bool) -> Result<Vec<String>> {
     let services = context.store.read_each(async |tx| {
         if record {
@@ -87,20 +82,20 @@ struct Round {
     record: bool,
 }
 
-/// One invariant of one service, checked.
-struct Line<'r> {
-    invariant: &'r Invariant,
-    service: &'r str,
+/// The result of checking one invariant in one service.
+pub struct CheckResult {
+    invariant: Invariant,
+    service: String,
     verdict: Verdict,
     answer: Option<Answer>,
     error: Option<Error>,
     elapsed: Duration,
-    /// What is kept of it; nothing where nothing is.
-    recorded: Option<Vec<Recorded>>,
+    /// `None` if nothing was recorded.
+    recorded: Option<Vec<RecordedFinding>>,
 }
 
 impl Round {
-    /// A lock for each, so that two runs that have one in common do not go on at once.
+    /// One lock per service and invariant, so that overlapping runs exclude each other.
     fn locks(&self) -> Vec<String> {
         let of = |service: &String| {
             let lock = |invariant: &Invariant| format!("invariant check {service} {}", invariant.name);
@@ -110,35 +105,31 @@ impl Round {
     }
 
     async fn run(&mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let mut lines = Vec::new();
+        let mut results = Vec::new();
         let mut record = self.record;
         for service in &self.services {
             for invariant in &self.invariants {
-                let mut line = check(context, invariant, service).await?;
+                let mut result = check(context, invariant, service).await?;
                 if record {
-                    record = line.record(context).await?;
+                    record = result.record(context).await?;
                 }
-                lines.push(line);
+                results.push(result);
             }
         }
-        let status = report(context, lines, record)?;
+        let status = report(context, &results, record)?;
         self.record = record;
         Ok(status)
     }
 }
 
-async fn check<'r>(
-    context: &mut Context<'_>,
-    invariant: &'r Invariant,
-    service: &'r str,
-) -> Result<Line<'r>> {
+async fn check(context: &mut Context<'_>, invariant: &Invariant, service: &str) -> Result<CheckResult> {
     let statement = &context.settings.statement_timeout;
     let limit = if statement.origin == Origin::Default { LIMIT } else { statement.value };
     let begun = Clock::now();
     let asked = context.store.read_of(service, async |tx| invariants::ask(tx, invariant, limit).await).await;
-    let line = |verdict, answer, error| Line {
-        invariant,
-        service,
+    let result = |verdict, answer, error| CheckResult {
+        invariant: invariant.clone(),
+        service: service.to_owned(),
         verdict,
         answer,
         error,
@@ -146,53 +137,50 @@ async fn check<'r>(
         recorded: None,
     };
     match asked {
-        Ok(Some(answer)) if answer.violations.is_empty() => Ok(line(Verdict::Holds, Some(answer), None)),
-        Ok(Some(answer)) => Ok(line(Verdict::Violated, Some(answer), None)),
-        Ok(None) => Ok(line(Verdict::NotApplicable, None, None)),
+        Ok(Some(answer)) if answer.violations.is_empty() => Ok(result(Verdict::Holds, Some(answer), None)),
+        Ok(Some(answer)) => Ok(result(Verdict::Violated, Some(answer), None)),
+        Ok(None) => Ok(result(Verdict::NotApplicable, None, None)),
         Err(error) => {
-            // The query may have cost the session alone; without a server nothing can be said of the others either.
+            // The query may have killed only its own session. Give up only if the server itself is gone.
             if error.status() == ExitStatus::Unavailable
                 && context.store.read_of(service, async |_| Ok(())).await.is_err()
             {
                 return Err(error);
             }
-            Ok(line(Verdict::Unknown, None, Some(error)))
+            Ok(result(Verdict::Unknown, None, Some(error)))
         }
     }
 }
 
-/// Checks an invariant of a service, and keeps what is found; gives what violates it that no person has settled, or why that is
-/// not known.
+/// Checks an invariant, records the findings, and returns the unsettled violations.
 ///
-/// # Errors
-/// Where the database cannot be reached any more; schema (7) where there is nothing to keep findings in.
+/// The inner error means that the query failed. The outer one means that the database is gone or cannot store findings.
 pub(in crate::commands) async fn violations(
     context: &mut Context<'_>,
     invariant: &Invariant,
     service: &str,
 ) -> Result<Result<Vec<Violation>>> {
-    let mut line = check(context, invariant, service).await?;
-    line.record(context).await?;
-    if let Some(error) = line.error {
+    let mut result = check(context, invariant, service).await?;
+    result.record(context).await?;
+    if let Some(error) = result.error {
         return Ok(Err(error));
     }
-    let recorded = line.recorded.unwrap_or_default();
-    let found = line.answer.map(|answer| answer.violations).unwrap_or_default();
+    let recorded = result.recorded.unwrap_or_default();
+    let found = result.answer.map(|answer| answer.violations).unwrap_or_default();
     Ok(Ok(unsettled(found, &recorded)))
 }
 
-/// Those of the violations that no person has settled.
-pub(in crate::commands) fn unsettled(found: Vec<Violation>, recorded: &[Recorded]) -> Vec<Violation> {
+pub(in crate::commands) fn unsettled(found: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
     let settled = |key: &str| recorded.iter().any(|one| one.key == key && one.state == "resolved");
     found.into_iter().filter(|one| !settled(&one.key)).collect()
 }
 
-impl Line<'_> {
+impl CheckResult {
     fn violations(&self) -> &[Violation] {
         self.answer.as_ref().map_or(&[], |answer| &answer.violations)
     }
 
-    /// Keeps what was found; false where this role may not, or the server takes no changes.
+    /// Records the findings. Returns false if this role may not write or the server is read-only.
     async fn record(&mut self, context: &mut Context<'_>) -> Result<bool> {
         if self.verdict == Verdict::NotApplicable {
             return Ok(true);
@@ -200,15 +188,15 @@ impl Line<'_> {
         let at = self.answer.as_ref().map(|answer| answer.at);
         let Some(at) = at.or(context.store.server_now()) else { return Ok(true) };
         let error = self.error.as_ref().map(Error::with_causes);
-        let checked = Checked {
-            invariant: self.invariant,
+        let checked = InvariantCheck {
+            invariant: &self.invariant,
             verdict: self.verdict,
             violations: self.violations(),
             complete: self.answer.as_ref().is_some_and(|answer| answer.complete),
             at,
             error: error.as_deref(),
         };
-        match context.store.record_check(self.service, &checked).await {
+        match context.store.record_check(&self.service, &checked).await {
             Ok(recorded) => {
                 self.recorded = Some(recorded);
                 Ok(true)
@@ -222,13 +210,13 @@ impl Line<'_> {
         }
     }
 
-    fn count(&self, of: impl Fn(&Recorded) -> bool) -> Cell {
+    fn count(&self, of: impl Fn(&RecordedFinding) -> bool) -> Cell {
         self.recorded
             .as_ref()
             .map_or(Cell::None, |recorded| number(recorded.iter().filter(|one| of(one)).count()))
     }
 
-    /// How many violate that no person has settled.
+    /// The number of unsettled violations.
     fn open(&self) -> usize {
         let settled: usize = self.recorded.iter().flatten().filter(|one| one.state == "resolved").count();
         self.violations().len().saturating_sub(settled)
@@ -238,12 +226,12 @@ impl Line<'_> {
         self.answer.as_ref().map(|answer| answer.at)
     }
 
-    /// Why nothing is known, or the first violations, those that are not settled first.
+    /// The reason why the check failed, or a few violations, unsettled ones first.
     fn notes(&self) -> Vec<String> {
         if let Some(error) = &self.error {
             return vec![format!("not known: {}", error.with_causes())];
         }
-        let known: BTreeMap<&str, &Recorded> =
+        let known: BTreeMap<&str, &RecordedFinding> =
             self.recorded.iter().flatten().map(|one| (one.key.as_str(), one)).collect();
         let settled =
             |one: &&Violation| known.get(one.key.as_str()).is_some_and(|one| one.state == "resolved");
@@ -255,7 +243,7 @@ impl Line<'_> {
             .map(|violation| {
                 let mut note = format!("{}: {}", violation.key, in_words(&violation.details));
                 if let Query::BuiltIn(built_in) = self.invariant.query {
-                    note.push_str(&format!("; {}", built_in.remedy(&violation.key, self.service)));
+                    note.push_str(&format!("; {}", built_in.remedy(&violation.key, &self.service)));
                 }
                 if settled(violation) {
                     note.push_str(" (settled)");
@@ -273,35 +261,19 @@ impl Line<'_> {
         notes
     }
 
-    fn cells(self) -> Vec<Cell> {
-        let notes = self.notes();
-        let change = |word: &'static str| self.count(|one| one.change.as_deref() == Some(word));
-        vec![
-            self.service.into(),
-            self.invariant.name.clone().into(),
-            self.verdict.name().into(),
-            self.invariant.severity.name().into(),
-            match self.verdict {
-                Verdict::Holds | Verdict::Violated => number(self.violations().len()),
-                Verdict::Unknown | Verdict::NotApplicable => Cell::None,
-            },
-            change("opened"),
-            change("reopened"),
-            change("closed"),
-            self.count(|one| one.state == "resolved"),
-            self.invariant.repair.name().into(),
-            self.invariant.saga.clone().into(),
-            self.answer.as_ref().map(|answer| answer.complete).into(),
-            self.elapsed.into(),
-            self.checked_at().into(),
-            self.error.as_ref().map(Error::with_causes).into(),
-            Cell::List(self.violations().iter().map(|one| one.key.clone()).collect()),
-            notes.into(),
-        ]
+    fn count_changes(&self, change: &str) -> Cell {
+        self.count(|one| one.change.as_deref() == Some(change))
+    }
+
+    fn violation_count(&self) -> Cell {
+        match self.verdict {
+            Verdict::Holds | Verdict::Violated => number(self.violations().len()),
+            Verdict::Unknown | Verdict::NotApplicable => Cell::None,
+        }
     }
 }
 
-/// `state: SHIPPED, paid: -`, also of several.
+/// Formats the details of one or more rows as `state: SHIPPED, paid: -`.
 fn in_words(details: &Value) -> String {
     let value = |value: &Value| match value {
         Value::Null => "-".to_owned(),
@@ -323,11 +295,11 @@ fn number(count: usize) -> Cell {
     Cell::Int(i64::try_from(count).unwrap_or(i64::MAX))
 }
 
-fn report(context: &mut Context<'_>, lines: Vec<Line<'_>>, record: bool) -> Result<ExitStatus> {
-    let count = |verdict| lines.iter().filter(|line| line.verdict == verdict).count();
+fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> Result<ExitStatus> {
+    let count = |verdict| results.iter().filter(|result| result.verdict == verdict).count();
     let (holds, violated, unknown) =
         (count(Verdict::Holds), count(Verdict::Violated), count(Verdict::Unknown));
-    let open: usize = lines.iter().map(Line::open).sum();
+    let open: usize = results.iter().map(CheckResult::open).sum();
     let summary: Summary = [
         ("holds", json!(holds)),
         ("violated", json!(violated)),
@@ -339,8 +311,7 @@ fn report(context: &mut Context<'_>, lines: Vec<Line<'_>>, record: bool) -> Resu
     .into_iter()
     .map(|(key, value)| (key.to_owned(), value))
     .collect();
-    let rows = lines.into_iter().map(|line| line.cells()).collect();
-    context.emit(&KIND, rows, &summary)?;
+    context.emit(&KIND, results, &summary)?;
     context
         .console
         .note(&format!("{holds} invariants hold, {violated} are violated, {unknown} could not be checked"));
@@ -354,34 +325,44 @@ fn report(context: &mut Context<'_>, lines: Vec<Line<'_>>, record: bool) -> Resu
     })
 }
 
-/// The report of `invariant check`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<CheckResult> = Kind {
     name: "invariant-checks",
     version: 1,
     doc: "One invariant with the result of the check",
     columns: &[
-        Column::service(),
-        Column::new("invariant", "its name"),
+        Column::service().shows(|check| check.service.clone().into()),
+        Column::new("invariant", "its name").shows(|check| check.invariant.name.clone().into()),
         Column::new(
             "verdict",
             "holds, violated, unknown (its query did not finish) or not-applicable (this schema does not have what it is about)",
-        ),
-        Column::new("severity", "warning or critical"),
-        Column::new("violations", "how many things violate it; null: not known").right(),
-        Column::new("opened", "new findings; null: nothing was recorded").right().spare(),
-        Column::new("reopened", "closed or settled findings that came back or changed").right().spare(),
-        Column::new("closed", "findings that are gone").right().spare(),
+        ).shows(|check| check.verdict.name().into()),
+        Column::new("severity", "warning or critical").shows(|check| check.invariant.severity.name().into()),
+        Column::new("violations", "how many things violate it; null: not known").right()
+            .shows(|check| check.violation_count()),
+        Column::new("opened", "new findings; null: nothing was recorded").right().spare()
+            .shows(|check| check.count_changes("opened")),
+        Column::new("reopened", "closed or settled findings that came back or changed").right().spare()
+            .shows(|check| check.count_changes("reopened")),
+        Column::new("closed", "findings that are gone").right().spare()
+            .shows(|check| check.count_changes("closed")),
         Column::new("resolved", "violations that a person settled and that have not changed since")
             .right()
-            .wide(),
-        Column::new("repair", "compensate, probe-and-complete or human").wide(),
-        Column::new("saga", "the saga that it is about").wide(),
-        Column::new("complete", "whether all violations were read; only then findings are closed").wide(),
-        Column::new("elapsed", "how long its query took").wide(),
-        Column::new("checked_at", "when it was checked, by the server's clock").wide(),
-        Column::new("error", "why the check has no result").wide(),
-        Column::new("keys", "everything that violates it").wide(),
-        Column::new("notes", "the first violations and what helps, or why the check has no result"),
+            .wide().shows(|check| check.count(|one| one.state == "resolved")),
+        Column::new("repair", "compensate, probe-and-complete or human").wide()
+            .shows(|check| check.invariant.repair.name().into()),
+        Column::new("saga", "the saga that it is about").wide()
+            .shows(|check| check.invariant.saga.clone().into()),
+        Column::new("complete", "whether all violations were read; only then findings are closed").wide()
+            .shows(|check| check.answer.as_ref().map(|answer| answer.complete).into()),
+        Column::new("elapsed", "how long its query took").wide().shows(|check| check.elapsed.into()),
+        Column::new("checked_at", "when it was checked, by the server's clock").wide()
+            .shows(|check| check.checked_at().into()),
+        Column::new("error", "why the check has no result").wide()
+            .shows(|check| check.error.as_ref().map(Error::with_causes).into()),
+        Column::new("keys", "everything that violates it").wide()
+            .shows(|check| Cell::List(check.violations().iter().map(|one| one.key.clone()).collect())),
+        Column::new("notes", "the first violations and what helps, or why the check has no result")
+            .shows(|check| check.notes().into()),
     ],
     id: "invariant",
     shape: Shape::Advice,

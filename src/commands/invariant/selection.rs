@@ -1,4 +1,4 @@
-//! Which invariants there are: those of the configuration, then the built-in ones.
+//! Selects invariants: the configured ones first, then the built-in ones.
 
 use std::collections::BTreeSet;
 
@@ -6,19 +6,15 @@ use crate::context::Context;
 use crate::domain::invariant::{BuiltIn, Invariant};
 use crate::error::{Error, Result};
 
-/// All that hold for the profile in use.
+/// All invariants of the current profile.
 ///
-/// # Errors
-/// Configuration (78) where the file is left out, for what it asks to be checked is not known then.
+/// Fails with configuration (78) if the file was skipped, because its invariants are then unknown.
 pub fn all(context: &Context<'_>) -> Result<Vec<Invariant>> {
     let configured = context.settings.invariants.known("which invariants there are")?.value.iter().cloned();
     Ok(configured.chain(BuiltIn::ALL.into_iter().map(Invariant::from)).collect())
 }
 
-/// Those of these names; all without a name.
-///
-/// # Errors
-/// Usage for a name that is none; as [`all`].
+/// The invariants with these names, or all if `names` is empty.
 pub fn named(context: &Context<'_>, names: &[String]) -> Result<Vec<Invariant>> {
     let all = all(context)?;
     let wanted: BTreeSet<&str> = names.iter().map(String::as_str).collect();

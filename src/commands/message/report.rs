@@ -1,12 +1,12 @@
-//! `whizbang message report`: all that a developer needs to know of a message, as one text to paste into a ticket.
+//! `whizbang message report`: everything a developer needs to know about a message, as text to paste into a ticket.
 
 use std::fmt::Write;
 
 use clap::Args;
 use uuid::Uuid;
 
-use super::show::{Found, find, of_operation};
-use crate::commands::looks::{LookFlags, Seen};
+use super::show::{TracedMessage, find, of_operation};
+use crate::commands::looks::{LookFlags, ViewedMessages};
 use crate::commands::other_ids;
 use crate::commands::payload::Payload;
 use crate::context::Context;
@@ -31,16 +31,13 @@ pub struct Report {
 }
 
 impl Report {
-    /// About the messages of an operation, for the reason that it had.
+    /// A report on the messages of an operation, recorded with that operation's reason and ticket.
     pub fn of(operation: Uuid, change: &ChangeFlags) -> Self {
         let look = LookFlags { reason: change.reason.clone(), ticket: change.ticket.clone() };
         Self { ids: IdArgs { ids: vec![operation.to_string()] }, look }
     }
 
-    /// Prints a text for each message, in the notation that trackers and chats know (Markdown).
-    ///
-    /// # Errors
-    /// Usage when nothing given is an id, or for a format; what the store runs into.
+    /// Prints a report for each message in Markdown, which trackers and chats understand.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if !context.console.layout().is_for_people() {
             return Err(Error::usage("`message report` prints a text for people")
@@ -49,7 +46,7 @@ impl Report {
         let named = self.ids.read(context.console)?;
         let payload = Payload::new(context, false)?;
         let (mut texts, mut unknown) = (Vec::new(), named.malformed);
-        let mut seen = Seen::default();
+        let mut seen = ViewedMessages::default();
         for id in named.ids {
             let mut found = find(context, id, true).await?.0;
             if found.is_empty() {
@@ -61,7 +58,7 @@ impl Report {
                 let other = other_ids::sentences(context, &[id]).await?.remove(&id);
                 unknown.push(other.unwrap_or_else(|| other_ids::nothing_known(id)));
             }
-            found.iter().for_each(|found| found.see(&mut seen));
+            found.iter().for_each(|found| found.mark_seen(&mut seen));
             texts.extend(found.into_iter().map(|found| text(found, &payload)));
         }
         let any_known = !texts.is_empty();
@@ -72,7 +69,7 @@ impl Report {
     }
 }
 
-/// The newest dead letter of a message with its whole error, and the stack that the service stored apart.
+/// The full error of a message's newest dead letter, followed by the stack that the service stored separately.
 pub(super) async fn whole_error(tx: &mut ReadTx<'_>, newest: &Incarnation) -> Result<Option<String>> {
     let id = newest.letter.dead_letter_id;
     let found = incarnations::of_messages(tx, &[id], true).await?;
@@ -85,9 +82,8 @@ pub(super) async fn whole_error(tx: &mut ReadTx<'_>, newest: &Incarnation) -> Re
     Ok(row.whole_error.map(|error| [error].into_iter().chain(stack).collect::<Vec<_>>().join("\n")))
 }
 
-/// The text about one message.
-fn text(found: Found, payload: &Payload) -> String {
-    let Found { service, trace, body, whole_error, .. } = found;
+fn text(found: TracedMessage, payload: &Payload) -> String {
+    let TracedMessage { service, trace, body, whole_error, .. } = found;
     let mut text = String::new();
     let mut fact = |name: &str, value: Option<String>| {
         if let Some(value) = value {
@@ -128,7 +124,7 @@ fn text(found: Found, payload: &Payload) -> String {
                 let pretty = serde_json::to_string_pretty(&value).unwrap_or_default();
                 block(&mut text, title, "json", Some(&pretty));
             }
-            Cell::Text(told) => block(&mut text, title, "", Some(&told)),
+            Cell::Text(notice) => block(&mut text, title, "", Some(&notice)),
             _ => {}
         }
     }
@@ -146,10 +142,10 @@ fn place(row: &WorkRow) -> String {
     format!("{}, {} attempts", name.unwrap_or_else(|| row.table.name().to_owned()), row.attempts)
 }
 
-/// A titled block that is shown to the letter; nothing where there is nothing in it.
+/// Appends a code block with a title, unless the content is blank.
 fn block(text: &mut String, title: &str, language: &str, content: Option<&str>) {
     let Some(content) = content.map(str::trim_end).filter(|content| !content.is_empty()) else { return };
-    // What ends the block must not stand in it.
+    // The fence must not occur in the content.
     let mut fence = "```".to_owned();
     while content.contains(&fence) {
         fence.push('`');
@@ -162,7 +158,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_an_error_says_cannot_end_its_block() {
+    fn a_fence_in_the_content_does_not_end_the_block() {
         let mut text = String::new();
         block(&mut text, "Error", "", Some("a\n```\nb\n"));
         assert_eq!(text, "\n**Error**\n\n````\na\n```\nb\n````\n");

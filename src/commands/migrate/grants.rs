@@ -21,10 +21,6 @@ pub struct Grants {
 }
 
 impl Grants {
-    /// Prints the statements.
-    ///
-    /// # Errors
-    /// Usage for an empty role or with a format; what the store runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         super::prints_sql(context, "grants")?;
         if self.role.trim().is_empty() || crate::domain::tools::text::contains_control(&self.role) {

@@ -26,10 +26,6 @@ pub enum Command {
 }
 
 impl Command {
-    /// Runs the command.
-    ///
-    /// # Errors
-    /// Whatever the command runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::Status(status) => status.run(context).await,
@@ -40,7 +36,7 @@ impl Command {
     }
 }
 
-/// Refuses a format for a command that prints SQL: a script that expects JSON must not get it.
+/// Rejects machine formats, so that a script that expects JSON never receives SQL.
 fn prints_sql(context: &Context<'_>, command: &str) -> Result<()> {
     match context.globals.output.format {
         Format::Table => Ok(()),

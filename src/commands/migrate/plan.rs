@@ -14,13 +14,10 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// Prints the script.
-    ///
-    /// # Errors
-    /// Usage with a format; conflict (6) for `--stand-alone` where a service has the tables; what the store runs into.
+    /// Prints the script. `--stand-alone` is a conflict (6) if the tables belong to a real service.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         super::prints_sql(context, "plan")?;
-        let (status, stand_alone) = super::run::look(context, self.stand_alone).await?;
+        let (status, stand_alone) = super::run::read_status(context, self.stand_alone).await?;
         context.console.print(&migrate::script(&status, stand_alone.as_ref())?)?;
         Ok(ExitStatus::Ok)
     }

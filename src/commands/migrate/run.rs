@@ -25,16 +25,12 @@ pub struct Run {
 }
 
 impl Run {
-    /// Applies what is pending.
-    ///
-    /// # Errors
-    /// Usage (2), approval (5), configuration (78) behind a pooler, and what the store runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let settings = &context.settings;
         let fallback =
             |text: &Option<crate::settings::Sourced<String>>| text.as_ref().map(|text| text.value.clone());
         let reason = self.change.action_reason(fallback(&settings.reason), fallback(&settings.ticket))?;
-        let (status, stand_alone) = look(context, self.stand_alone).await?;
+        let (status, stand_alone) = read_status(context, self.stand_alone).await?;
         context.adopt_server_clock();
         status.require_known()?;
         let planned = planned(&status, stand_alone.as_ref());
@@ -49,7 +45,7 @@ impl Run {
             argv: context.argv.clone(),
             named: planned.iter().map(|item| item.named.clone()).collect(),
         };
-        context.console.layout().visible(&KIND)?;
+        context.console.layout().shown(&KIND)?;
         if planned.is_empty() {
             let kind = if self.change.dry_run { &PREVIEW } else { &KIND };
             let settled = Settled { operation_id: request.operation_id, outcomes: planned };
@@ -69,7 +65,7 @@ impl Run {
                         refusal.with_causes()
                     )
                 }
-                // What stands against it is in the report.
+                // The report already lists the objections.
                 Ok(()) if ready == 0 => {
                     "Dry run: nothing was changed. The real run would change nothing.".to_owned()
                 }
@@ -90,10 +86,7 @@ impl Run {
     }
 }
 
-/// Whether `pending` migrations may be applied here at all.
-///
-/// # Errors
-/// Conflict where another number was expected; configuration (78) behind a pooler; what the store runs into.
+/// Fails if `pending` differs from `--expect` (6), or if the connection goes through a pooler (78).
 async fn possible(context: &mut Context<'_>, pending: u64, expected: Option<u64>) -> Result<()> {
     if let Some(expected) = expected.filter(|&expected| expected != pending) {
         return Err(Error::conflict(format!(
@@ -118,11 +111,8 @@ fn planned(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Outcome> {
     schema.into_iter().chain(status.pending().map(pending)).collect()
 }
 
-/// What is there and, where it is asked for, what is to be done about the stand-alone schema.
-///
-/// # Errors
-/// Usage when several schemas are named; what the store runs into.
-pub(super) async fn look(
+/// Reads the migration status and, if requested, the plan for the stand-alone schema.
+pub(super) async fn read_status(
     context: &mut Context<'_>,
     stand_alone: bool,
 ) -> Result<(Status, Option<StandAlone>)> {

@@ -1,32 +1,33 @@
-//! `whizbang operation apply` and `resume`: does what is left of a planned operation, here and now, perhaps beside
-//! others who do the same.
+//! `whizbang operation apply` and `resume`: run the remaining items of a planned operation.
+//!
+//! Several processes may do so at the same time.
 
 use clap::Args;
 use uuid::Uuid;
 
 use super::show::{about, expect, find_open, reason};
 use crate::changes::bulk::pace::{Pace, PaceFlags};
+use crate::changes::verbs::disposition::Author;
+use crate::changes::verbs::give_up::giving_up;
+use crate::changes::verbs::hold::holding;
+use crate::changes::verbs::import::importing;
+use crate::changes::verbs::note::noting;
+use crate::changes::verbs::park::parking;
+use crate::changes::verbs::promote::promoting;
+use crate::changes::verbs::purge::purging;
+use crate::changes::verbs::release::releasing;
+use crate::changes::verbs::release_cohort;
+use crate::changes::verbs::replay::replaying;
+use crate::changes::verbs::resolve::resolving;
+use crate::changes::verbs::restore::restoring;
+use crate::changes::verbs::retry;
+use crate::changes::verbs::retry_by_service;
+use crate::changes::verbs::sweep::sweeping;
+use crate::changes::verbs::undo::undoing;
+use crate::changes::verbs::unhold::unholding;
+use crate::changes::verbs::unpark::unparking;
 use crate::changes::{self, bulk, report, second_person};
-use crate::commands::dlq::disposition::Author;
-use crate::commands::dlq::give_up::giving_up;
-use crate::commands::dlq::hold::holding;
-use crate::commands::dlq::import::importing;
-use crate::commands::dlq::note::noting;
-use crate::commands::dlq::purge::purging;
-use crate::commands::dlq::release_cohort;
-use crate::commands::dlq::restore::restoring;
-use crate::commands::dlq::retry_by_service;
-use crate::commands::dlq::sweep::sweeping;
-use crate::commands::dlq::unhold::unholding;
-use crate::commands::finding::resolve::resolving;
-use crate::commands::park::parking;
-use crate::commands::promote::promoting;
-use crate::commands::release::releasing;
-use crate::commands::replay::replaying;
-use crate::commands::retry;
 use crate::commands::saga;
-use crate::commands::undo::undoing;
-use crate::commands::unpark::unparking;
 use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::tools::ids::parse_uuid;
@@ -50,13 +51,8 @@ pub struct Apply {
 }
 
 impl Apply {
-    /// Does what is left.
-    ///
-    /// # Errors
-    /// Conflict (6) when there is no such operation, it has ended, or it has another number of items than expected;
-    /// what every change may run into.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().visible(&report::RESULTS)?;
+        context.console.layout().shown(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
         reason(context, &mut self.change, &operation)?;
         let (count, left) = (operation.matched, operation.pending);
@@ -81,17 +77,17 @@ impl Apply {
             self.pace.is_decided(action, &pace, left)?;
         }
         let request = take_up(context, (self.id, action, &operation), &self.change).await?;
-        // It could not be held before a second person had approved it.
+        // The dead letters could not be reserved until a second person had approved the plan.
         if operation.parameters["reserve"] == true && operation.decision.is_some() {
             bulk::reserve(context, &request).await?;
         }
         self.go_on(context, &request, pace).await
     }
 
-    /// Makes the verb again from what was recorded, and does what is left.
+    /// Rebuilds the verb from the record and runs the remaining items.
     async fn go_on(&self, context: &mut Context<'_>, request: &Request, pace: Pace) -> Result<ExitStatus> {
         let (parameters, by) = (&request.parameters, bulk::by(request));
-        // In the notes of the dead letters stands who does it now, and why.
+        // The notes on the dead letters name the current actor and reason.
         let author = Author::of(context, request.action, &self.change)?;
         let chunk = (self.chunk, pace);
         match request.action {
@@ -142,11 +138,9 @@ impl Apply {
     }
 }
 
-/// Gets what it takes to go on with an operation: the approval of whoever does it and, where it needs one, that of a second
-/// person.
+/// Gets the actor's confirmation to continue an operation, and checks the second person's approval if one is required.
 ///
-/// # Errors
-/// Declined (5) where either is missing.
+/// Declines (exit code 5) if either is missing.
 pub async fn take_up(
     context: &mut Context<'_>,
     (id, action, operation): (Uuid, Action, &Operation),

@@ -11,7 +11,7 @@ use crate::domain::tools::ids::parse_uuid;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 
-/// How often it waits for the chunks that are on their way, each time for the lock timeout.
+/// How many lock timeouts to wait for running chunks.
 const TRIES: u32 = 30;
 
 #[derive(Args, Clone, Debug)]
@@ -25,12 +25,9 @@ pub struct Cancel {
 }
 
 impl Cancel {
-    /// Ends it, without asking: it only stops. A chunk that is on its way is committed first.
-    ///
-    /// # Errors
-    /// Conflict (6) when there is no such operation, or it has ended.
+    /// Cancels the operation once any running chunk has committed. There is no prompt, because this only stops work.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().visible(&report::RESULTS)?;
+        context.console.layout().shown(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
         let why = reason(context, &mut self.change, &operation)?;
         let left = operation.pending;
@@ -48,7 +45,7 @@ impl Cancel {
         let mut tries = 0;
         let tally = loop {
             match context.store.cancel_operation(&request, &by).await {
-                // A chunk that is on its way takes longer than the lock timeout.
+                // A running chunk can outlast the lock timeout.
                 Err(error) if error.status() == ExitStatus::Conflict && tries < TRIES => tries += 1,
                 ended => break ended?,
             }

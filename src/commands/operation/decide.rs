@@ -1,4 +1,4 @@
-//! `whizbang operation approve` and `reject`: what a second person says to an operation that one may not do alone.
+//! `whizbang operation approve` and `reject`: a second person's decision on an operation.
 
 use clap::Args;
 use serde_json::{Map, Value, json};
@@ -26,17 +26,14 @@ pub struct Decide {
 }
 
 impl Decide {
-    /// Shows the plan, and records what was decided about just that.
-    ///
-    /// # Errors
-    /// Conflict (6) when nothing waits for an approval; declined (5); forbidden (9) for the database role that planned it.
+    /// Shows the plan, and records a decision on exactly that plan. The database role that planned it is refused (9).
     pub async fn run(self, context: &mut Context<'_>, decision: Decision) -> Result<ExitStatus> {
         let why = changes::reason(context, &self.change)?;
-        context.console.layout().visible(&report::RESULTS)?;
+        context.console.layout().shown(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
         expect(&operation, self.change.expect)?;
         let (id, name, tally) = (self.id, operation.action.as_str(), operation.tally());
-        // Who approved it may think better of it.
+        // An approval can be withdrawn.
         let open = operation.awaits || decision == Decision::Rejected && operation.decision.is_some();
         let Some(digest) = operation.plan_digest.as_deref().filter(|_| open) else {
             return Err(Error::conflict("the operation waits for no approval")
@@ -84,7 +81,7 @@ impl Decide {
     }
 }
 
-/// What was asked for besides the pace; what says nothing is left out.
+/// The recorded options, without the pace and without empty values.
 fn options(parameters: &Value) -> Map<String, Value> {
     let says_nothing = |value: &Value| [json!(null), json!(false), json!([]), json!({})].contains(value);
     let given = parameters.as_object().into_iter().flatten();

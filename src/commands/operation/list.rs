@@ -18,9 +18,6 @@ pub struct List {
 
 impl List {
     /// Lists operations, newest first.
-    ///
-    /// # Errors
-    /// Schema (7) without our own schema.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let open = ["awaiting-approval", "planned", "running"].map(str::to_owned).to_vec();
         operations(context, if self.ended { Vec::new() } else { open }, &self.page).await

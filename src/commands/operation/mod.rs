@@ -39,15 +39,11 @@ pub enum Command {
 }
 
 impl Command {
-    /// Runs the command.
-    ///
-    /// # Errors
-    /// Whatever the command runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::List(list) => list.run(context).await,
             Self::Show(show) => show.run(context).await,
-            // One and the same: what was committed is no longer among what is left to do.
+            // These are the same, because committed items are no longer pending.
             Self::Apply(apply) | Self::Resume(apply) => apply.run(context).await,
             Self::Approve(decide) => decide.run(context, Decision::Approved).await,
             Self::Reject(decide) => decide.run(context, Decision::Rejected).await,

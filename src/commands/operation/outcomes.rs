@@ -1,4 +1,4 @@
-//! What became of the messages of an operation since.
+//! What has happened to the messages since an operation changed them.
 
 use std::collections::BTreeMap;
 
@@ -12,25 +12,25 @@ use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::error::Result;
 use crate::store::record::bulk::Operation;
-use crate::store::record::outcomes::{self, Became};
+use crate::store::record::outcomes::{self, ItemFate};
 use crate::ui::Console;
-use crate::view::{Cell, Column, Format, Kind, Shape, Summary, WordAt};
+use crate::view::{Column, Format, Kind, Shape, Summary, WordAt};
 
-/// Messages that ended alike.
-struct Group {
+/// Messages with the same outcome.
+pub struct Group {
+    operation: Uuid,
     count: i64,
     incarnations: i64,
-    first: Became,
+    first: ItemFate,
     signature: Option<ErrorSignature>,
 }
 
-/// So many messages that failed again are told one by one.
+/// Up to this many messages that failed again are listed one by one.
 const FEW: usize = 5;
-/// How wide an error is told.
 const ERROR_WIDTH: usize = 120;
 
 /// How many messages were handled, wait, and failed again, as a sentence.
-pub fn sentence(all: &[Became]) -> String {
+pub fn sentence(all: &[ItemFate]) -> String {
     let count = |is: fn(Fate) -> bool| all.iter().filter(|one| is(one.fate)).count();
     let handled = count(|fate| matches!(fate, Fate::Processed | Fate::Settled));
     let counts = [
@@ -43,8 +43,8 @@ pub fn sentence(all: &[Became]) -> String {
     format!("{handled} of {} handled{}", all.len(), counts.collect::<String>())
 }
 
-/// Says of messages that failed again with which error, and the command that shows more; of many where they are listed.
-pub fn tell_refailed(console: &mut Console, operation: Uuid, refailed: &[&Became]) {
+/// Prints the new errors of the first few messages that failed again, with commands that show more.
+pub fn tell_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemFate]) {
     for one in refailed.iter().take(FEW) {
         let error = one.error.as_deref().map(first_line).unwrap_or_default();
         let error = truncate_width(&escape_terminal(error), ERROR_WIDTH).into_owned();
@@ -61,10 +61,9 @@ pub fn tell_refailed(console: &mut Console, operation: Uuid, refailed: &[&Became
     }
 }
 
-/// Prints what became of the messages that the operation changed: groups that ended alike, or each.
+/// Prints the outcomes of the changed messages, in groups or `each` on its own.
 ///
-/// # Errors
-/// Schema (7) where the service keeps no dead letters; what the database runs into.
+/// Fails with a schema error (7) if the service keeps no dead letters.
 pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, each: bool) -> Result<()> {
     context.store.aim_at(&operation.service)?;
     let all = context.store.read(async |tx| outcomes::of_operation(tx, id, None).await).await?;
@@ -86,19 +85,18 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
             }
             None => {
                 let incarnations = became.incarnations;
-                groups.push(Group { count: 1, incarnations, first: became, signature });
+                groups.push(Group { operation: id, count: 1, incarnations, first: became, signature });
             }
         }
     }
     let rank = |fate: Fate| Fate::ALL.iter().position(|other| *other == fate);
     groups.sort_by_key(|group| (rank(group.first.fate), std::cmp::Reverse(group.count), group.first.ordinal));
-    let rows = groups.into_iter().map(|group| cells(id, group)).collect();
     let mut summary = Summary::new();
     summary.insert("operation_id".to_owned(), json!(id));
     for fate in Fate::ALL {
         summary.insert(fate.name().replace('-', "_"), json!(fates.get(&fate).copied().unwrap_or(0)));
     }
-    context.console.emit(&KIND, rows, None, &summary)?;
+    context.console.emit(&KIND, &groups, None, &summary)?;
     let all: i64 = fates.values().sum();
     let counts: Vec<String> =
         Fate::ALL.iter().filter_map(|fate| Some(format!("{} {}", fates.get(fate)?, fate.told()))).collect();
@@ -116,44 +114,37 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
     Ok(())
 }
 
-fn cells(operation: Uuid, group: Group) -> Vec<Cell> {
-    let Group { count, incarnations, first, signature } = group;
-    let refailed = first.fate.refailed();
-    vec![
-        operation.into(),
-        WordAt { word: first.fate.name(), shown: first.fate.told(), at: None }.into(),
-        first.evidence.map(|evidence| evidence.name()).into(),
-        count.into(),
-        signature.map(|signature| signature.to_string()).into(),
-        first.error.filter(|_| refailed).into(),
-        first.message_id.into(),
-        first.dead_letter_id.into(),
-        incarnations.into(),
-    ]
-}
-
 /// The report of `operation show --outcomes`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<Group> = Kind {
     name: "operation-outcomes",
     version: 1,
     doc: "Messages of an operation of which the same became since, or one of them",
     columns: &[
-        Column::new("operation_id", "the operation").wide(),
+        Column::new("operation_id", "the operation").wide()
+            .shows(|group| group.operation.into()),
         Column::new(
             "outcome",
             "dead-again, refused (the service did not take it back), failing (waits, and failed since), maybe-deleted (gone, and it may have been deleted unhandled), waiting, settled (gone, no new dead letter), or processed",
-        ),
+        )
+        .shows(|group| WordAt { word: group.first.fate.name(), shown: group.first.fate.told(), at: None }.into()),
         Column::new(
             "evidence",
             "what tells so: dead-letter, row, event, receptor or cursor; null: nothing but that it is gone",
         )
-        .wide(),
-        Column::new("count", "how many").right(),
-        Column::new("signature", "signature of the new error"),
-        Column::new("error", "the new error of the first of them, the first 4,000 characters"),
-        Column::new("message_id", "the first of them"),
-        Column::new("dead_letter_id", "the newest dead letter that it got since").spare(),
-        Column::new("incarnations", "dead letters that one of them got since, at the most").wide().right(),
+        .wide()
+        .shows(|group| group.first.evidence.map(|evidence| evidence.name()).into()),
+        Column::new("count", "how many").right()
+            .shows(|group| group.count.into()),
+        Column::new("signature", "signature of the new error")
+            .shows(|group| group.signature.map(|signature| signature.to_string()).into()),
+        Column::new("error", "the new error of the first of them, the first 4,000 characters")
+            .shows(|group| group.first.error.as_deref().filter(|_| group.first.fate.refailed()).into()),
+        Column::new("message_id", "the first of them")
+            .shows(|group| group.first.message_id.into()),
+        Column::new("dead_letter_id", "the newest dead letter that it got since").spare()
+            .shows(|group| group.first.dead_letter_id.into()),
+        Column::new("incarnations", "dead letters that one of them got since, at the most").wide().right()
+            .shows(|group| group.incarnations.into()),
     ],
     id: "message_id",
     shape: Shape::List,

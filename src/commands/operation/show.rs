@@ -32,10 +32,6 @@ pub struct Show {
 }
 
 impl Show {
-    /// Shows the operation.
-    ///
-    /// # Errors
-    /// Conflict (6) when there is none; schema (7) without our own schema.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let found = find(context, self.id).await?;
         let Operation { action, state, actor, reason, started_at, .. } = &found;
@@ -67,16 +63,16 @@ impl Show {
     }
 }
 
-/// Of more messages nobody is kept waiting for what became of each.
-const LOOKED_AT: u64 = 2_000;
+/// For more messages than this, looking up the outcomes takes too long to do by default.
+const MAX_OUTCOMES: u64 = 2_000;
 
-/// Says what became since of the messages that the operation let run, and which of them failed again.
+/// Summarizes the outcomes of the messages that the operation let run, and lists those that failed again.
 async fn tell_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operation) {
     let done = operation.tally().done;
     if done == 0 || !operation.action().is_some_and(lets_run) {
         return;
     }
-    if done > LOOKED_AT {
+    if done > MAX_OUTCOMES {
         let all = command!("operation show {id} --outcomes");
         context.console.note(&format!("what became of the messages since: {}", all.line()));
         return;
@@ -89,17 +85,14 @@ async fn tell_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operatio
             let refailed: Vec<_> = became.iter().filter(|one| one.fate.refailed()).collect();
             outcomes::tell_refailed(context.console, id, &refailed);
         }
-        // What was asked for is on the screen already.
+        // The requested report is already printed, so this is only a note.
         Err(error) => {
             context.console.note(&format!("what became of the messages since is not known: {error}"))
         }
     }
 }
 
-/// The operation of that id, of which something is left to do.
-///
-/// # Errors
-/// Conflict (6) when there is none, or it has ended; schema (7) without our own schema.
+/// Like [`find`], but an operation that has ended is a conflict too.
 pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) -> Result<Operation> {
     let found = find(context, id).await?;
     if found.is_open() {
@@ -117,11 +110,7 @@ pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) 
         .hint(format!("{} tells what became of its items", command!("operation show {id}"))))
 }
 
-/// Why somebody goes on with an operation, or ends it: for its own reason, where neither flag nor environment has one. To go on
-/// without the approval that it needs takes a reason of its own.
-///
-/// # Errors
-/// Usage for a text that cannot be recorded.
+/// The reason for resuming or cancelling, which defaults to the operation's own. `--break-glass` needs a new reason.
 pub(super) fn reason(
     context: &Context<'_>,
     flags: &mut ChangeFlags,
@@ -133,10 +122,7 @@ pub(super) fn reason(
     changes::reason(context, flags)
 }
 
-/// What somebody does about an operation that is there: who, why and by which command. The store is aimed at its service.
-///
-/// # Errors
-/// Usage for an actor that cannot be recorded.
+/// Builds a request to act on an existing operation, and points the store at its service.
 pub(super) fn about(
     context: &mut Context<'_>,
     (id, action, operation): (Uuid, Action, &Operation),
@@ -156,10 +142,7 @@ pub(super) fn about(
     })
 }
 
-/// Refuses an operation of another number of items than expected.
-///
-/// # Errors
-/// Conflict (6) when it has another.
+/// Checks the number of items against `--expect`.
 pub(super) fn expect(operation: &Operation, expected: Option<u64>) -> Result<()> {
     let count = operation.matched.unsigned_abs();
     match expected.filter(|&expected| expected != count) {
@@ -171,10 +154,7 @@ pub(super) fn expect(operation: &Operation, expected: Option<u64>) -> Result<()>
     }
 }
 
-/// The operation of that id.
-///
-/// # Errors
-/// Conflict (6) when there is none; schema (7) without our own schema.
+/// Reads an operation. An unknown id is a conflict (6).
 pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Operation> {
     let found = context.store.read_bare(async |tx| operation(tx, id).await).await?;
     context.adopt_server_clock();

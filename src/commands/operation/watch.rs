@@ -1,4 +1,4 @@
-//! `whizbang operation watch`: looks on until an operation has ended and its messages have settled.
+//! `whizbang operation watch`: polls until an operation has ended and its messages have settled.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -13,9 +13,8 @@ use crate::domain::outcome::Fate;
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::outcomes::{Became, of_operation};
+use crate::store::record::outcomes::{ItemFate, of_operation};
 
-/// How often to look, unless asked otherwise.
 const EVERY: Duration = Duration::from_secs(2);
 
 #[derive(Args, Clone, Debug)]
@@ -32,17 +31,14 @@ pub struct Watch {
 }
 
 impl Watch {
-    /// Looks on at an operation until each of its messages has run or failed again.
+    /// Watches only until each message has run or failed again.
     pub fn first_try(id: Uuid) -> Self {
         Self { id, every: EVERY, first_try: true }
     }
 
-    /// Tells on standard error what changes, and in the end what became of the messages.
-    ///
-    /// # Errors
-    /// Conflict (6) when there is no such operation; timeout (10) where `--timeout` ends it.
+    /// Prints progress on standard error, and the outcomes at the end.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().visible(&outcomes::KIND)?;
+        context.console.layout().shown(&outcomes::KIND)?;
         let id = self.id;
         let (mut told, mut known) = (String::new(), BTreeSet::new());
         loop {
@@ -64,8 +60,8 @@ impl Watch {
                 told = seen;
             }
             let again =
-                |one: &&Became| one.fate.refailed() && known.insert((one.message_id, one.dead_letter_id));
-            let again: Vec<&Became> = became.iter().filter(again).collect();
+                |one: &&ItemFate| one.fate.refailed() && known.insert((one.message_id, one.dead_letter_id));
+            let again: Vec<&ItemFate> = became.iter().filter(again).collect();
             outcomes::tell_refailed(context.console, id, &again);
             if !operation.is_open() && waiting == 0 {
                 outcomes::report(context, &operation, id, false).await?;

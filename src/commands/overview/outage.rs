@@ -1,10 +1,11 @@
-//! The replay that is offered after an outage. The totals know how dead letters were filed and not what their errors say, so a
-//! number is told only where each of them was judged.
+//! Suggests a replay after an outage.
+//!
+//! The totals know only failure reasons, not error texts, so a count is given only if every dead letter was judged.
 
 use uuid::Uuid;
 
+use crate::changes::verbs::replay::outlooks;
 use crate::commands::judgements::judged_letters;
-use crate::commands::replay::outlooks;
 use crate::commands::vitals::Vitals;
 use crate::context::Context;
 use crate::domain::failure_reason::FailureReason;
@@ -20,24 +21,27 @@ use crate::store::service::dead_letters;
 
 /// A table with more dead letters is not read a second time.
 const SMALL: i64 = 5_000;
-/// So many are judged one by one at the most.
+/// The most dead letters to judge individually.
 const JUDGED: i64 = 200;
 
 /// The undecided dead letters whose error is transient.
-pub(in crate::commands) struct Transient {
+pub struct TransientLetters {
     count: usize,
-    /// Those of them that a replay skips.
+    /// The ones that a replay would skip.
     skipped: Vec<Uuid>,
 }
 
-/// Whether some were filed as an outage files them: under its own reasons, or with their attempts used up.
+/// Whether any undecided dead letter has a failure reason typical of an outage, or used up its attempts.
 fn is_possible(totals: &DeadLetterTotals) -> bool {
     let mut reasons = FailureReason::OF_OUTAGES.into_iter().chain([FailureReason::MAX_ATTEMPTS_EXCEEDED]);
     reasons.any(|reason| totals.undecided_of(reason) > 0)
 }
 
-/// Judges what is left once some dead letters were put back. `None` where that takes long or cannot be read.
-pub(super) async fn left(context: &mut Context<'_>, service: &Vitals) -> Option<Transient> {
+/// Judges the dead letters that remain after some were replayed. Returns `None` if that would be slow, or fails.
+pub(super) async fn remaining_transient(
+    context: &mut Context<'_>,
+    service: &Vitals,
+) -> Option<TransientLetters> {
     let totals = service.dead_letters.as_ref().filter(|totals| is_possible(totals))?;
     let counts = totals.by_status();
     let back = [RecoveryStatus::RECOVERING, RecoveryStatus::RECOVERED];
@@ -62,13 +66,13 @@ pub(super) async fn left(context: &mut Context<'_>, service: &Vitals) -> Option<
     let letters = context.store.read_of(&service.service, read).await.ok()?;
     let outlooks = outlooks(&mut context.store, &context.settings, &letters).await.ok()?;
     let skipped = outlooks.into_iter().filter(|(_, outlook)| !outlook.goes_back).map(|(id, _)| id);
-    Some(Transient { count: letters.len(), skipped: skipped.collect() })
+    Some(TransientLetters { count: letters.len(), skipped: skipped.collect() })
 }
 
-/// What to say of dead letters that another try can help, and the command for them.
+/// Describes the dead letters that are worth retrying, and suggests a command.
 pub(super) fn offer(service: &Vitals) -> Option<(String, Command)> {
     let replay = command!("replay --verdict retry --status undecided --follow");
-    let Some(Transient { count, skipped }) = &service.transient else {
+    let Some(TransientLetters { count, skipped }) = &service.transient else {
         let text = "after an outage, put back the dead letters whose error is transient";
         return is_possible(service.dead_letters.as_ref()?).then(|| (text.to_owned(), replay));
     };

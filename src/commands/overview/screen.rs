@@ -1,4 +1,4 @@
-//! The screen for people: what to do now comes first, each line with its command. Fits 80 columns.
+//! The overview screen. It fits 80 columns and starts with what to do now, each line with its command.
 
 use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::outage::offer;
 use crate::commands::check::Finding;
-use crate::commands::needs::{needs, not_there, unknown};
+use crate::commands::needs::{needs, not_applicable, unknown};
 use crate::commands::vitals::Vitals;
 use crate::domain::check::State;
 use crate::domain::printed::{Command, command};
@@ -16,13 +16,12 @@ use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::domain::work_row::WorkState;
 use crate::view::{Layout, wrap};
 
-/// Where there is no terminal to ask.
+/// The width to use without a terminal.
 const WIDTH: usize = 80;
-/// How far what stands under a heading stands in.
 const INDENT: usize = 2;
 /// A longer text has its command below it.
 const LONGEST_BESIDE: usize = 44;
-/// Of the bars that show how many died in an hour.
+/// The levels of the chart of dead letters per hour.
 const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
 const URGENT: Style = AnsiColor::Red.on_default().bold();
@@ -36,12 +35,11 @@ struct Line {
     command: Option<Command>,
 }
 
-/// The screen of a service.
 pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
     let mut screen =
         Screen { text: String::new(), width: layout.width.unwrap_or(WIDTH), colour: layout.colour };
     let now = needs(&service.findings);
-    let nothing = match (now.is_empty(), service.is_whole()) {
+    let nothing = match (now.is_empty(), service.is_complete()) {
         (false, _) => "",
         (true, true) => ": nothing needs you",
         (true, false) => ": nothing is known to need you",
@@ -57,21 +55,21 @@ pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Lay
     screen.section(SOON, "NOT KNOWN", unseen(unknown(&service.findings)));
     screen.section(CALM, "ACKNOWLEDGED", acknowledged(service, layout));
     screen.section(CALM, "CONTINUES BY ITSELF", by_itself(service, layout));
-    screen.section(CALM, "NOT IN THIS DATABASE", unseen(not_there(&service.findings)));
+    screen.section(CALM, "NOT IN THIS DATABASE", unseen(not_applicable(&service.findings)));
     screen.tables(service, layout);
     screen.deaths(service, layout);
     screen.text
 }
 
-/// Dead letters that another try can help, once what they needed is back.
+/// Suggests replaying dead letters with transient errors once the outage is over.
 fn outage(service: &Vitals) -> Option<Line> {
     let (text, command) = offer(service)?;
     Some(Line { style: SOON, text, command: Some(command.of(service.service.as_str())) })
 }
 
-/// The message that keeps the whole inbox waiting, once `check` too says that messages have waited too long.
+/// The message that starves the inbox, but only once the `oldest` check also reports a long wait.
 pub(super) fn hog(service: &Vitals) -> Option<Uuid> {
-    let hog = *service.around.as_ref()?.hogs.first()?;
+    let hog = *service.circumstances.as_ref()?.hogs.first()?;
     needs(&service.findings).iter().any(|need| need.finding.name == "oldest").then_some(hog)
 }
 
@@ -87,14 +85,13 @@ fn instances(service: &Vitals, layout: &Layout) -> String {
     if gone > 0 {
         text.push_str(&format!(", {gone} gone"));
     }
-    let instances = service.around.iter().flat_map(|around| &around.instances);
-    if let Some(last) = instances.map(|instance| instance.last_heartbeat_at).max() {
+    if let Some(last) = service.last_heartbeat() {
         text.push_str(&format!(", last heartbeat {}", last.ago(layout.now)));
     }
     text
 }
 
-/// Checks that found nothing out; those that ran into the same are one line.
+/// Lists the checks that have no result. Checks with the same message share a line.
 fn unseen<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Line> {
     let mut lines: Vec<(&Finding, Vec<&str>)> = Vec::new();
     for finding in findings {
@@ -121,14 +118,14 @@ fn acknowledged(service: &Vitals, layout: &Layout) -> Vec<Line> {
     lines.collect()
 }
 
-/// What needs nobody as long as an instance is alive.
+/// Lists what resolves by itself as long as an instance is alive.
 fn by_itself(service: &Vitals, layout: &Layout) -> Vec<Line> {
     let of = service.service.as_str();
     let mut lines = Vec::new();
     let mut line = |text: String, command: Command| {
         lines.push(Line { style: CALM, text, command: Some(command.of(of)) });
     };
-    if !service.around.as_ref().is_some_and(|around| around.anybody()) {
+    if !service.circumstances.as_ref().is_some_and(|circumstances| circumstances.anybody()) {
         return lines;
     }
     match service.survey().map_or(0, |survey| survey.streams.by_themselves()) {
@@ -158,7 +155,7 @@ impl Screen {
         self.styled(style, text.trim_end(), "");
     }
 
-    /// A text in a style, and what follows it on the line in none.
+    /// Writes a line of styled `text` followed by unstyled `rest`.
     fn styled(&mut self, style: Style, text: &str, rest: &str) {
         let (text, rest) = (escape_terminal(text), escape_terminal(rest));
         if self.colour && style != Style::new() {
@@ -168,7 +165,7 @@ impl Screen {
         }
     }
 
-    /// Two texts at the ends of a line, or one below the other.
+    /// Aligns two texts left and right on one line, or stacks them if they do not fit.
     fn ends(&mut self, left: &str, right: &str) {
         let room = self.width.min(WIDTH).checked_sub(left.width() + right.width()).filter(|room| *room > 1);
         match room {
@@ -180,7 +177,7 @@ impl Screen {
         }
     }
 
-    /// The commands stand in a column beside the texts, and below them where there is no room.
+    /// Writes a section. Commands go in a column beside their texts, or below them if there is no room.
     fn section(&mut self, style: Style, title: &str, lines: Vec<Line>) {
         if lines.is_empty() {
             return;
@@ -260,7 +257,7 @@ impl Screen {
     }
 }
 
-/// The lowest one is for none alone.
+/// Rounds up, so that only zero gets the lowest bar.
 fn bar(count: i64, most: i64) -> char {
     let steps = i64::try_from(BARS.len()).unwrap_or(1) - 1;
     let height = (count * steps + most - 1) / most.max(1);

@@ -2,7 +2,7 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::commands::histogram::{self, GroupFlags};
+use crate::commands::histogram::{self, Bar, GroupFlags};
 use crate::context::Context;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::histogram::{Group, Order, Tally, age_name};
@@ -11,13 +11,13 @@ use crate::domain::tables::WorkTable;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::WorkFlags;
 use crate::store::service::poison::{self, CountBy, Counted};
-use crate::view::Kind;
+use crate::view::{InService, Kind};
 
 #[derive(Args, Clone, Debug)]
 pub struct Histogram {
     /// What to group by
     #[arg(long, value_enum, default_value_t, value_name = "WHAT")]
-    by: By,
+    by: GroupBy,
     #[command(flatten)]
     filter: WorkFlags,
     #[command(flatten)]
@@ -26,7 +26,7 @@ pub struct Histogram {
 
 /// What failed rows can be grouped by.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
-enum By {
+enum GroupBy {
     /// Why they failed last
     #[default]
     Reason,
@@ -46,7 +46,7 @@ enum By {
     Signature,
 }
 
-impl By {
+impl GroupBy {
     const fn name(self) -> &'static str {
         match self {
             Self::Reason => "reason",
@@ -95,7 +95,7 @@ impl By {
         }
     }
 
-    /// What is shown for a key of the database.
+    /// Turns a key from the database into the label of its group.
     fn label(self, key: String) -> String {
         match self {
             Self::Reason => key.parse().map_or(key, |number| FailureReason::from_i32(number).to_string()),
@@ -107,13 +107,10 @@ impl By {
 }
 
 impl Histogram {
-    /// Counts failed rows: those with the Failed bit that are not processed.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read; what the store runs into.
+    /// Counts the unprocessed rows that have the Failed bit.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let by = self.by;
-        let attempts = if by == By::Attempts { "" } else { " --min-attempts 0" };
+        let attempts = if by == GroupBy::Attempts { "" } else { " --min-attempts 0" };
         let list = format!("poison list{attempts} --failed-only{}", self.filter.typed(by.flag()));
         let filter = self.filter.filter(&context.settings)?;
         let limit = self.groups.limit as usize;
@@ -134,11 +131,10 @@ impl Histogram {
     }
 }
 
-/// The group that counted rows belong to.
-fn group(counted: Counted, by: By) -> Group {
+fn group(counted: Counted, by: GroupBy) -> Group {
     let error = counted.error.as_deref();
     let (key, example) = match by {
-        By::Signature => {
+        GroupBy::Signature => {
             let example = error.map(normalized).filter(|text| !text.is_empty());
             (error.and_then(signature).map(|signature| signature.to_string()), example)
         }
@@ -148,6 +144,5 @@ fn group(counted: Counted, by: By) -> Group {
     Group { key, example, count: counted.count, needs_you: None, oldest, newest }
 }
 
-/// The report of `poison histogram`.
-pub static KIND: Kind =
+pub static KIND: Kind<InService<Bar>> =
     histogram::kind("poison-histogram", "Failed rows of the work tables that have something in common");

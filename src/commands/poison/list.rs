@@ -8,7 +8,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::commands::judgements::{
-    self, ATTEMPTS_USED_UP, Judged, RULE, VERDICT, judged_rows, verdict_cells,
+    ATTEMPTS_USED_UP, Judged, RULE, VERDICT, attempts_used_up_cell, judged_rows, rule_cell, verdict_cell,
 };
 use crate::commands::listing::{self, After, PageFlags};
 use crate::commands::next_steps::Step;
@@ -29,8 +29,8 @@ use crate::flags::filters::WorkFlags;
 use crate::store::service::poison::{self, CandidateKey, Candidates, Start};
 use crate::store::service::streams;
 use crate::store::service::work_rows::RowKey;
-use crate::store::{Decoded, ReadTx, Unreadable};
-use crate::view::{Cell, Column, Kind, Shape};
+use crate::store::{Decoded, ReadTx};
+use crate::view::{Cell, Column, InService, Kind, Lookup, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("min_attempts", |arg| arg.help("At least so many attempts; for projections so many failures [default: 10, without --attempts]")))]
@@ -51,15 +51,11 @@ pub struct List {
 }
 
 impl List {
-    /// Lists poison candidates.
-    ///
-    /// # Errors
-    /// Usage for a time that cannot be read; what the store runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut filter = self.filter.filter(&context.settings)?;
         // An earlier incarnation may count, so the row itself need not have been tried often.
         if self.by_signature {
-            // What says nothing has no signature: the rows that never failed stay where they are.
+            // A row without an error has no signature. Matching the empty string lets the database skip those rows.
             filter
                 .messages
                 .error_contains
@@ -67,17 +63,11 @@ impl List {
         } else if !filter.messages.counts_attempts() {
             filter.messages.attempts.least = Some(DEFAULT_MAX_ATTEMPTS);
         }
-        let layout = context.console.layout();
-        let signatures = layout.shows(&KIND, "signature")?;
-        let verdicts = judgements::are_shown(layout, &KIND)?;
-        let verdicts = verdicts || !filter.messages.verdicts.is_empty() || self.by_signature;
         let list = PoisonCandidates {
             filter,
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
             order: self.sort,
-            signatures,
-            verdicts,
         };
         listing::run(context, &list, &self.page).await
     }
@@ -86,24 +76,20 @@ impl List {
 struct PoisonCandidates {
     filter: WorkFilter,
     max_attempts: i32,
-    /// Only those whose error repeats.
+    /// Lists only rows whose error repeats.
     by_signature: bool,
     order: CandidateOrder,
-    /// Whether anybody sees them.
-    signatures: bool,
-    /// Whether anybody sees or asks for them.
-    verdicts: bool,
 }
 
 /// A candidate as it is at the time of the snapshot.
-struct Candidate {
-    row: WorkRow,
+pub struct Candidate {
+    work: WorkRow,
     state: WorkState,
     dies_in: Option<Duration>,
     judged: Judged,
 }
 
-/// A place in one of the orders, which do not mix. The same id may be in two tables.
+/// A position in one of the sort orders. It includes the table because the same id may be in two tables.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Place {
     /// Most tries first, then oldest.
@@ -168,9 +154,10 @@ impl Position for Place {
 
 impl listing::List for PoisonCandidates {
     type Row = (CandidateKey, Decoded<Candidate>);
+    type Line = Candidate;
     type Key = Place;
 
-    fn kind(&self) -> &'static Kind {
+    fn kind(&self) -> &'static Kind<InService<Candidate>> {
         &KIND
     }
 
@@ -179,8 +166,9 @@ impl listing::List for PoisonCandidates {
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
+        shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
-        // Without a condition on attempts they are all the rows that wait, and most of them never failed.
+        // Without a condition on attempts every waiting row is a candidate, and most of those never failed.
         let messages = &self.filter.messages;
         let judged = messages.is_judged() && messages.attempts.least.is_none_or(|least| least == 0);
         let candidates = Candidates { filter: &self.filter, judged, order: self.order };
@@ -190,7 +178,8 @@ impl listing::List for PoisonCandidates {
         rows.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
         let (now, stalled) = (tx.now(), stalled(tx, &rows).await?);
         let found: Vec<&WorkRow> = rows.iter().filter_map(|(_, row)| row.as_read()).collect();
-        let mut judged = judged_rows(tx, &self.filter.messages, self.verdicts, &found).await?.into_iter();
+        let verdicts = shown.needs(Lookup::Verdict) || !messages.verdicts.is_empty() || self.by_signature;
+        let mut judged = judged_rows(tx, messages, verdicts, &found).await?.into_iter();
         let dies = tx.capabilities().dead_letters();
         let candidate = |(key, row): poison::Candidate| {
             let stalls = !dies || stalled.contains(&RowKey { table: key.table, message_id: key.message_id });
@@ -203,8 +192,8 @@ impl listing::List for PoisonCandidates {
 
     fn keep(&self, (_, candidate): &Self::Row) -> bool {
         match candidate {
-            Decoded::Read(Candidate { row, judged, .. }) => {
-                self.filter.messages.admits(row.error.as_deref(), judged.judgement.as_ref())
+            Decoded::Read(Candidate { work, judged, .. }) => {
+                self.filter.messages.admits(work.error.as_deref(), judged.judgement.as_ref())
                     && (!self.by_signature || judged.repeats)
             }
             Decoded::Unreadable(_) => !self.filter.messages.is_judged() && !self.by_signature,
@@ -217,10 +206,6 @@ impl listing::List for PoisonCandidates {
 
     fn in_order(&self, place: &Place) -> bool {
         place.order() == self.order
-    }
-
-    fn unreadable<'r>(&self, (_, candidate): &'r Self::Row) -> Option<&'r Unreadable> {
-        candidate.unreadable()
     }
 
     fn known(&self, (key, _): &Self::Row) -> Vec<(&'static str, Cell)> {
@@ -247,48 +232,14 @@ impl listing::List for PoisonCandidates {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn cells(&self, (_, candidate): Self::Row, service: &str) -> Vec<Cell> {
-        let Some(Candidate { row, state, dies_in, judged }) = candidate.read() else { return Vec::new() };
-        let tries = row.tries();
-        let used_up = judged.judgement.as_ref().map(|found| found.attempts_used_up);
-        let (verdict, rule) = verdict_cells(judged.judgement);
-        vec![
-            service.into(),
-            row.message_id.into(),
-            row.table.name().into(),
-            row.message_type.or_else(|| row.perspective_name.clone()).into(),
-            tries.into(),
-            row.attempts.into(),
-            row.failures.into(),
-            row.status.is_failed().into(),
-            row.failure_reason.map(|reason| reason.to_string()).into(),
-            state.name().into(),
-            row.scheduled_for.into(),
-            dies_in.into(),
-            row.error
-                .as_deref()
-                .filter(|_| self.signatures)
-                .and_then(signature)
-                .map(|signature| signature.to_string())
-                .into(),
-            row.error.into(),
-            row.created_at.into(),
-            row.stream_id.into(),
-            row.destination.into(),
-            row.handler_name.into(),
-            row.perspective_name.into(),
-            row.instance_id.into(),
-            row.lease_expiry.into(),
-            row.at_most_once.into(),
-            verdict,
-            rule,
-            used_up.into(),
-        ]
+    fn line(&self, (_, candidate): Self::Row) -> Decoded<Candidate> {
+        candidate
     }
 }
 
-/// Those that wait for no time, and that no claim takes or finishes all the same: the service dead-letters only what it
-/// claims.
+/// Finds the rows that are due but that no claim takes or finishes.
+///
+/// They never die, because the service dead-letters only what it claims.
 async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTreeSet<RowKey>> {
     let now = tx.now();
     let rows = rows.iter().filter_map(|(_, row)| match row {
@@ -305,60 +256,78 @@ async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTre
     Ok(facts.into_iter().filter_map(|(key, facts)| stalls(facts).then_some(key)).collect())
 }
 
-/// `stalls`: no claim takes it or finishes it, or the service keeps no dead letters and tries it again without end.
+/// `stalls` means that the row never dies: no claim takes or finishes it, or the service keeps no dead letters and
+/// retries forever.
 fn candidate(row: WorkRow, max_attempts: i32, stalls: bool, now: Instant, judged: Judged) -> Candidate {
     let state = row.state(now);
-    // What happens to a leased row is open until its worker reports.
+    // The fate of a leased row is unknown until its worker reports.
     let dies_in = match state {
-        // What was never tried may well succeed.
+        // A row that was never tried may well succeed.
         _ if stalls || row.tries() == 0 => None,
         WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => {
             dies_in(row.table, row.counter(), row.tries(), max_attempts, row.scheduled_for, now)
         }
         _ => None,
     };
-    Candidate { row, state, dies_in, judged }
+    Candidate { work: row, state, dies_in, judged }
 }
 
-/// The report of `poison list`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<Candidate>> = Kind {
     name: "poison-candidates",
     version: 1,
     doc: "One unprocessed work row with many attempts",
     columns: &[
-        Column::service(),
-        Column::new("message_id", "the message (event_work_id of a perspective event)"),
-        Column::new("table", "outbox, inbox or perspective").spare(),
-        Column::new("message_type", "message type; the perspective of a perspective event").type_name(),
+        InService::SERVICE,
+        Column::new("message_id", "the message (event_work_id of a perspective event)")
+            .shows(|row| row.work.message_id.into()),
+        Column::new("table", "outbox, inbox or perspective").spare()
+            .shows(|row| row.work.table.name().into()),
+        Column::new("message_type", "message type; the perspective of a perspective event").type_name()
+            .shows(|row| row.work.message_type.as_deref().or(row.work.perspective_name.as_deref()).into()),
         Column::new("tries", "what its order and its end go by: attempts, or the failures of a projection")
             .right()
-            .drawn(),
-        Column::new("attempts", "claims so far").wide().right(),
+            .drawn()
+            .shows(|row| row.work.tries().into()),
+        Column::new("attempts", "claims so far").wide().right().shows(|row| row.work.attempts.into()),
         Column::new("failures", "failures of a perspective event; null where they are not counted")
             .wide()
-            .right(),
-        Column::new("failed", "whether a failure was ever reported (Failed bit)").spare(),
-        Column::new("failure_reason", "why it failed last; unknown is also what a row begins with").spare(),
-        Column::new("state", "waiting, leased, retrying, scheduled, parked or coalescing").spare(),
-        Column::new("scheduled_for", "not claimed before; infinity when parked").ahead().spare(),
+            .right()
+            .shows(|row| row.work.failures.into()),
+        Column::new("failed", "whether a failure was ever reported (Failed bit)").spare()
+            .shows(|row| row.work.status.is_failed().into()),
+        Column::new("failure_reason", "why it failed last; unknown is also what a row begins with").spare()
+            .shows(|row| row.work.failure_reason.map(|reason| reason.to_string()).into()),
+        Column::new("state", "waiting, leased, retrying, scheduled, parked or coalescing").spare()
+            .shows(|row| row.state.name().into()),
+        Column::new("scheduled_for", "not claimed before; infinity when parked").ahead().spare()
+            .shows(|row| row.work.scheduled_for.into()),
         Column::new(
             "dies_in",
             "how soon, at the earliest, the service dead-letters it and its followers run past it; null when it is parked, leased or coalescing, or when it was never tried or no claim takes it",
         )
-        .spare_last(),
-        Column::new("signature", "signature of the error").wide(),
-        Column::new("error", "its last error, the first 4,000 characters").below(),
-        Column::new("created_at", "when it was stored").spare(),
-        Column::new("stream_id", "the stream").wide(),
-        Column::new("destination", "where an outbox row goes").wide(),
-        Column::new("handler_name", "which handler an inbox row is for").wide(),
-        Column::new("perspective_name", "which perspective a perspective event is for").wide(),
-        Column::new("instance_id", "who holds it, or held it last").wide(),
-        Column::new("lease_expiry", "until when it is held").ahead().wide(),
-        Column::new("at_most_once", "the schedule of which it is an at-most-once occurrence"),
-        VERDICT,
-        RULE,
-        ATTEMPTS_USED_UP,
+        .spare_last()
+        .shows(|row| row.dies_in.into()),
+        Column::new("signature", "signature of the error").wide()
+            .shows(|row| row.work.error.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
+        Column::new("error", "its last error, the first 4,000 characters").below()
+            .shows(|row| row.work.error.clone().into()),
+        Column::new("created_at", "when it was stored").spare().shows(|row| row.work.created_at.into()),
+        Column::new("stream_id", "the stream").wide().shows(|row| row.work.stream_id.into()),
+        Column::new("destination", "where an outbox row goes").wide()
+            .shows(|row| row.work.destination.clone().into()),
+        Column::new("handler_name", "which handler an inbox row is for").wide()
+            .shows(|row| row.work.handler_name.clone().into()),
+        Column::new("perspective_name", "which perspective a perspective event is for").wide()
+            .shows(|row| row.work.perspective_name.clone().into()),
+        Column::new("instance_id", "who holds it, or held it last").wide()
+            .shows(|row| row.work.instance_id.into()),
+        Column::new("lease_expiry", "until when it is held").ahead().wide()
+            .shows(|row| row.work.lease_expiry.into()),
+        Column::new("at_most_once", "the schedule of which it is an at-most-once occurrence")
+            .shows(|row| row.work.at_most_once.clone().into()),
+        VERDICT.shows(|row| verdict_cell(row.judged.judgement.as_ref())),
+        RULE.shows(|row| rule_cell(row.judged.judgement.as_ref())),
+        ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judged.judgement.as_ref())),
     ],
     id: "message_id",
     shape: Shape::List,

@@ -15,7 +15,7 @@ use crate::settings::environment_name;
 use crate::store::record::approvals::{self, Rule};
 use crate::store::{AuditedTx, Mode, Request, Settled};
 
-/// Every action, or none in particular.
+/// Matches every action or every environment.
 const ANY: &str = "any";
 
 #[derive(Args, Clone, Debug)]
@@ -42,20 +42,17 @@ pub struct Set {
     change: ChangeFlags,
 }
 
-/// What a rule can be about.
+/// The actions that can have a rule.
 fn ruled() -> impl Iterator<Item = &'static str> {
     let ruled = Action::ALL.iter().filter(|action| action.can_be_planned() || **action == Action::Look);
     ruled.map(|action| action.name()).chain([ANY])
 }
 
 impl Set {
-    /// Sets the rule, or takes it away, with its record.
-    ///
-    /// # Errors
-    /// Forbidden (9) for any role but the owner of our schema; what every change may run into.
+    /// Sets or deletes the rule, and records that. Only the owner of our schema may do so.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let why = changes::reason(context, &self.change)?;
-        context.console.layout().visible(if self.change.dry_run { &PREVIEW } else { &KIND })?;
+        context.console.layout().shown(if self.change.dry_run { &PREVIEW } else { &KIND })?;
         let (action, environment) = (self.action, environment_name(&self.environment));
         let message = match self.over {
             Some(over) if action == Action::Look.name() => {
@@ -102,7 +99,7 @@ impl Set {
         };
         let settled =
             context.store.mutate(&request, mode, set).await.map_err(|error| match error.status() {
-                // No grant that could be asked for allows it.
+                // Replace the usual hint, because no grant would help.
                 ExitStatus::Forbidden => Error::new(
                     ExitStatus::Forbidden,
                     "the policy can only be changed by the owner of the schema whizbang_operator",

@@ -12,14 +12,9 @@ use crate::view::{Column, Kind, Shape, Summary};
 pub struct Show {}
 
 impl Show {
-    /// Lists the rules.
-    ///
-    /// # Errors
-    /// Schema (7) without our own schema as this program has it.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let rules = context.store.read_bare(async |tx| approvals::rules(tx).await).await?;
-        let cells = |rule: Rule| vec![rule.action.into(), rule.environment.into(), rule.over_items.into()];
-        let status = context.emit(&KIND, rules.into_iter().map(cells).collect(), &Summary::new())?;
+        let status = context.emit(&KIND, &rules, &Summary::new())?;
         context.console.note(
             "Every rule counts. To complete a saga, or to settle a finding with money at risk, always takes a second person.",
         );
@@ -32,19 +27,18 @@ impl Show {
     }
 }
 
-/// The report of `policy show`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<Rule> = Kind {
     name: "policy",
     version: 1,
     doc: "One rule: changes that need the approval of a second person, or looks that are recorded",
     columns: &[
-        Column::new("action", "what is done; any: every change of messages"),
-        Column::new("environment", "the environment that the profile names; any: all of them"),
+        Column::new("action", "what is done; any: every change of messages").shows(|rule| rule.action.as_str().into()),
+        Column::new("environment", "the environment that the profile names; any: all of them").shows(|rule| rule.environment.as_str().into()),
         Column::new(
             "over_items",
             "a change of more items than this needs a second person; a look at more messages than this is recorded",
         )
-        .right(),
+        .right().shows(|rule| rule.over_items.into()),
     ],
     id: "action",
     shape: Shape::List,

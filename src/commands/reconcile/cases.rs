@@ -1,5 +1,6 @@
-//! What there is to reconcile: sagas past their deadline, open findings of their invariants, differences from a ledger, repairs
-//! that were begun. One case a saga, however many things are wrong with it.
+//! Finds what needs reconciling: overdue sagas, violated invariants, differences from a ledger, and unfinished repairs.
+//!
+//! Each saga is one case, however many problems it has.
 
 use std::collections::BTreeMap;
 
@@ -14,67 +15,67 @@ use crate::context::Context;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{RepairPolicy, Violation};
 use crate::domain::saga::ledger::{self, Difference, Ledger};
-use crate::domain::saga::repair::{Known, Next, Proposal, Told};
+use crate::domain::saga::repair::{Next, ParticipantAnswer, Proposal, RecordedRepair};
 use crate::domain::saga::stuck::for_so_long;
-use crate::domain::saga::{Definition, Saga};
+use crate::domain::saga::{Definition, Saga, Standing};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::record::repairs;
 use crate::store::service::sagas;
 
-/// Something that is wrong with a saga.
 #[derive(Clone, Debug)]
-pub(super) struct Wrong {
+pub struct Problem {
     /// The invariant that does not hold.
     pub invariant: String,
-    /// What is to be done about it; `None`: what is to be done about the others.
+    /// `None` defers to the policies of the saga's other problems.
     pub policy: Option<RepairPolicy>,
-    /// In words.
     pub what: String,
 }
 
-/// A saga with what is wrong with it.
+/// A saga and its problems.
 #[derive(Default)]
-pub(super) struct Case {
-    /// The saga; `None`: there is none with this id.
+pub struct Case {
+    pub saga_id: String,
+    /// `None` if no saga has this id.
     pub saga: Option<Saga>,
-    /// What is wrong.
-    pub wrong: Vec<Wrong>,
-    /// Since when it is past its deadline, where it is, the settle time on top.
+    pub standing: Option<Standing>,
+    pub problems: Vec<Problem>,
+    /// Since when the saga has been past its deadline plus the settle time.
     pub overdue: Option<Instant>,
-    /// A repair of it that is open.
-    pub begun: Option<Known>,
+    /// Its open repair, if any.
+    pub begun: Option<RecordedRepair>,
     /// What the participants say.
-    pub told: Vec<Told>,
-    /// What is to be done; `None`: nobody was asked yet.
+    pub answers: Vec<ParticipantAnswer>,
+    /// `None` until the participants have been asked.
     pub proposal: Option<Proposal>,
-    /// What was done.
     pub repaired: Option<Repaired>,
 }
 
 impl Case {
-    /// The reason to repair it: the one that leaves most to people decides for all.
-    pub fn chief(&self) -> Option<&Wrong> {
-        let of = |policy| self.wrong.iter().find(move |wrong| wrong.policy == policy);
+    /// The problem that decides the repair: the one whose policy leaves the most to people.
+    pub fn chief(&self) -> Option<&Problem> {
+        let of = |policy| self.problems.iter().find(move |problem| problem.policy == policy);
         of(Some(RepairPolicy::Human))
             .or_else(|| of(Some(RepairPolicy::Compensate)))
             .or_else(|| of(Some(RepairPolicy::ProbeAndComplete)))
             .or_else(|| of(None))
     }
 
-    /// What is to be done by that reason.
+    /// The policy of the deciding problem.
     pub fn policy(&self) -> RepairPolicy {
         self.chief().and_then(|chief| chief.policy).unwrap_or(RepairPolicy::Human)
     }
 
-    /// Whether something is to be made that was not begun.
+    /// Whether a new repair is proposed.
     pub fn is_repair(&self) -> bool {
         matches!(self.proposal, Some(Proposal::Make(_) | Proposal::NotUndone))
     }
 
-    /// A repair that was begun, and that a job can go on with: the participants know how it ended, or it was cut off before its
-    /// effect, and is made or let go.
-    pub fn to_go_on(&self) -> Option<&Known> {
+    /// An open repair that a job can resume.
+    ///
+    /// Either the participants can tell how it ended, or it was interrupted before its effect and can be made or
+    /// abandoned.
+    pub fn resumable(&self) -> Option<&RecordedRepair> {
         self.begun.as_ref().filter(|begun| matches!(begun.next(), Next::Ask | Next::Make))
     }
 
@@ -87,7 +88,7 @@ impl Case {
                     let why = begun.why.as_deref().unwrap_or("it failed");
                     return Proposal::Human(format!("{state}: {why}; remains: {}", begun.remains.join(", ")));
                 }
-                Next::Make if self.wrong.is_empty() => {
+                Next::Make if self.problems.is_empty() => {
                     let why = format!("{repair} for {invariant} was cut off before its effect");
                     return Proposal::Wait(format!("{why}, and nothing is wrong now"));
                 }
@@ -97,21 +98,20 @@ impl Case {
         match &self.saga {
             Some(saga) => {
                 let standing = definition.standing(saga);
-                definition.propose(self.policy(), standing, self.overdue.is_some(), &self.told)
+                definition.propose(self.policy(), standing, self.overdue.is_some(), &self.answers)
             }
             None => Proposal::Human("no saga has this id".to_owned()),
         }
     }
 }
 
-/// All that was found.
 #[derive(Default)]
-pub(super) struct Found {
-    /// The cases by the saga's id: first those that break an invariant or the ledger, then the longest overdue.
-    pub cases: Vec<(String, Case)>,
+pub(super) struct Reconciliation {
+    /// First the cases that break an invariant or the ledger, then the longest overdue.
+    pub cases: Vec<Case>,
     /// Cases beyond the limit.
     pub left_out: u64,
-    /// Sagas without an id, or of which it is not known whether they are past their deadline.
+    /// Sagas that have no id, or that may or may not be overdue.
     pub unknown: u64,
     /// Sagas that could not be compared with the ledger.
     pub uncompared: u64,
@@ -121,23 +121,23 @@ pub(super) struct Found {
     pub unchecked: Vec<(String, Error)>,
 }
 
-/// What the query of the sagas tells of them, each looked at once.
+/// The state of a single pass over all sagas.
 struct Sweep<'s> {
     definition: &'s Definition,
     ledger: Option<Ledger>,
-    overdue: Noted,
-    booked: Noted,
+    overdue: DescribedViolations,
+    booked: DescribedViolations,
     sagas: BTreeMap<String, Case>,
-    found: Found,
+    found: Reconciliation,
 }
 
-/// Violations, each in words too.
-type Noted = Vec<(Violation, String)>;
+/// Violations with their descriptions.
+type DescribedViolations = Vec<(Violation, String)>;
 
 impl Sweep<'_> {
     fn take(&mut self, saga: Saga, now: Instant) {
         let definition = self.definition;
-        // Nobody could be asked about it.
+        // A saga without an id cannot be probed.
         if saga.saga_id.is_empty() {
             self.found.unknown += 1;
             return;
@@ -171,7 +171,7 @@ impl Sweep<'_> {
         }
     }
 
-    fn note(&mut self, saga_id: &str, found: ledger::Found) {
+    fn note(&mut self, saga_id: &str, found: ledger::SagaDifference) {
         let (name, expected, reported) = (found.difference.name(), found.expected, found.reported);
         let words = format!("{name}: reported {reported}, expected {expected}");
         let details = json!({"difference": name, "amount": reported, "expected": expected});
@@ -183,17 +183,14 @@ fn about(saga_id: &str, details: Value) -> Violation {
     Violation { key: saga_id.to_owned(), saga_id: Some(saga_id.to_owned()), details }
 }
 
-/// Looks for all of it, and keeps it as findings; what a person settled is no case.
-///
-/// # Errors
-/// What the query of the sagas runs into.
+/// Finds all problems and records them as findings. Those that a person has settled do not become cases.
 pub(super) async fn find(
     context: &mut Context<'_>,
     definition: &Definition,
     service: &str,
     ledger: Option<Ledger>,
     limit: usize,
-) -> Result<Found> {
+) -> Result<Reconciliation> {
     let (overdue, booked, sagas, found) = Default::default();
     let compared = ledger.is_some();
     let mut sweep = Sweep { definition, ledger, overdue, booked, sagas, found };
@@ -212,68 +209,72 @@ pub(super) async fn find(
         orphans.for_each(|(key, found)| sweep.note(&key, found));
     }
     let Sweep { overdue, booked, mut sagas, mut found, .. } = sweep;
-    let mut wrong = keep(context, (definition, service), (PAST_DEADLINE, definition.repair), overdue).await?;
+    let mut problems =
+        keep(context, (definition, service), (PAST_DEADLINE, definition.repair), overdue).await?;
     if compared {
-        wrong.extend(
+        problems.extend(
             keep(context, (definition, service), ("ledger", Some(RepairPolicy::Human)), booked).await?,
         );
     }
-    wrong.extend(violated(context, definition, service, &mut found.unchecked).await?);
+    problems.extend(violated(context, definition, service, &mut found.unchecked).await?);
     let mut cases: BTreeMap<String, Case> = BTreeMap::new();
-    for (violation, wrong) in wrong {
+    for (violation, problem) in problems {
         let id = violation.saga_id.unwrap_or(violation.key);
         let case = cases.entry(id).or_insert_with_key(|id| sagas.remove(id).unwrap_or_default());
-        case.wrong.push(wrong);
+        case.problems.push(problem);
     }
     complete(context, definition, &mut cases).await?;
-    found.cases = cases.into_iter().collect();
-    found.cases.sort_by_key(|(id, case)| (case.overdue.unwrap_or(Instant::NegInfinity), id.clone()));
+    for (saga_id, case) in cases {
+        let standing = case.saga.as_ref().map(|saga| definition.standing(saga));
+        found.cases.push(Case { saga_id, standing, ..case });
+    }
+    found.cases.sort_by_key(|case| (case.overdue.unwrap_or(Instant::NegInfinity), case.saga_id.clone()));
     found.left_out = found.cases.len().saturating_sub(limit) as u64;
     found.cases.truncate(limit);
     Ok(found)
 }
 
-/// Keeps violations as findings; gives those that no person has settled.
+/// Records violations as findings, and returns those that nobody has settled.
 async fn keep(
     context: &mut Context<'_>,
     of: (&Definition, &str),
     (what, policy): (&str, Option<RepairPolicy>),
-    noted: Noted,
-) -> Result<Vec<(Violation, Wrong)>> {
+    noted: DescribedViolations,
+) -> Result<Vec<(Violation, Problem)>> {
     let words: BTreeMap<String, String> =
         noted.iter().map(|(violation, words)| (violation.key.clone(), words.clone())).collect();
     let violations = noted.into_iter().map(|(violation, _)| violation).collect();
     let open = book::keep(context, of, (what, policy.unwrap_or(RepairPolicy::Human)), violations).await?;
-    let wrong = |violation: Violation| {
+    let with_problem = |violation: Violation| {
         let what_is_wrong = words.get(&violation.key).cloned().unwrap_or_default();
-        (violation, Wrong { invariant: of.0.own_invariant(what), policy, what: what_is_wrong })
+        (violation, Problem { invariant: of.0.own_invariant(what), policy, what: what_is_wrong })
     };
-    Ok(open.into_iter().map(wrong).collect())
+    Ok(open.into_iter().map(with_problem).collect())
 }
 
-/// Checks the invariants of the configuration that are about these sagas.
+/// Checks the configured invariants of this kind of saga.
 async fn violated(
     context: &mut Context<'_>,
     definition: &Definition,
     service: &str,
     unchecked: &mut Vec<(String, Error)>,
-) -> Result<Vec<(Violation, Wrong)>> {
-    let mut wrong = Vec::new();
+) -> Result<Vec<(Violation, Problem)>> {
+    let mut problems = Vec::new();
     let invariants = context.settings.invariants.known("which invariants there are")?.value.clone();
     for invariant in invariants.iter().filter(|one| one.saga.as_ref() == Some(&definition.name)) {
         let (name, policy) = (&invariant.name, Some(invariant.repair));
         match violations(context, invariant, service).await? {
-            Ok(violations) => wrong.extend(violations.into_iter().map(|violation| {
+            Ok(violations) => problems.extend(violations.into_iter().map(|violation| {
                 let what = format!("violates {name}");
-                (violation, Wrong { invariant: name.clone(), policy, what })
+                (violation, Problem { invariant: name.clone(), policy, what })
             })),
             Err(error) => unchecked.push((name.clone(), error)),
         }
     }
-    Ok(wrong)
+    Ok(problems)
 }
 
-/// Adds the repairs that were begun, and the sagas that only an invariant or a repair knows of.
+/// Adds the open repairs, and loads the sagas that only an invariant or a repair mentions.
 async fn complete(
     context: &mut Context<'_>,
     definition: &Definition,
@@ -296,20 +297,17 @@ async fn complete(
     Ok(())
 }
 
-impl Found {
-    /// Whether a saga was repaired.
+impl Reconciliation {
     pub(super) fn repaired(&self) -> bool {
         let done = |case: &Case| {
             case.repaired.as_ref().is_some_and(|repaired| repaired.outcome.result == ItemResult::Done)
         };
-        self.cases.iter().any(|(_, case)| done(case))
+        self.cases.iter().any(done)
     }
 
-    /// Asks the participants of each saga, and says what is to be done about it. It ends as soon as so many answers are missing
-    /// that nothing is repaired whatever the others are.
+    /// Probes each saga and proposes what to do.
     ///
-    /// # Errors
-    /// Where the database cannot be reached any more.
+    /// Stops early once so many answers are missing that nothing would be repaired anyway.
     pub(super) async fn ask(
         &mut self,
         context: &mut Context<'_>,
@@ -318,14 +316,14 @@ impl Found {
         limits: Limits,
     ) -> Result<()> {
         let each = definition.probes.len() as u64;
-        let mut left = self.cases.iter().filter(|(_, case)| case.saga.is_some()).count() as u64 * each;
+        let mut left = self.cases.iter().filter(|case| case.saga.is_some()).count() as u64 * each;
         let progress = context.console.progress("questions to the participants", Some(left));
-        for (id, case) in &mut self.cases {
-            if limits.silent(*questions, left) {
+        for case in &mut self.cases {
+            if limits.too_many_unanswered(*questions, left) {
                 break;
             }
             if case.saga.is_some() {
-                case.told = questions.ask_all(context, definition, id).await?;
+                case.answers = questions.ask_all(context, definition, &case.saga_id).await?;
                 left -= each;
                 progress.add(each);
             }
@@ -334,8 +332,7 @@ impl Found {
         Ok(())
     }
 
-    /// How many sagas nobody was asked about.
     pub(super) fn unasked(&self) -> usize {
-        self.cases.iter().filter(|(_, case)| case.proposal.is_none()).count()
+        self.cases.iter().filter(|case| case.proposal.is_none()).count()
     }
 }

@@ -1,4 +1,4 @@
-//! A provider's report as a table.
+//! Reads a payment provider's report from a CSV file.
 
 use std::fs::File;
 use std::path::PathBuf;
@@ -9,12 +9,11 @@ use crate::context::Context;
 use crate::domain::saga::ledger::Ledger;
 use crate::domain::tools::time_input::parse_time;
 use crate::error::{Error, Result};
-use crate::input::amounts::{Column, Mark, parse};
+use crate::input::amounts::{Column, DecimalMark, parse};
 use crate::input::records::{Records, refuse, unreadable};
 use crate::input::table::Heading;
 use crate::input::unicode::utf8;
 
-// Flags about a provider's report.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Ledger")]
 pub(super) struct LedgerFlags {
@@ -32,7 +31,7 @@ pub(super) struct LedgerFlags {
     currency: Option<String>,
     /// What the amounts have before the fraction, where the report does not show it: `1.228` may be either
     #[arg(long, value_name = "MARK", value_enum, requires = "ledger")]
-    decimal: Option<Mark>,
+    decimal: Option<DecimalMark>,
     /// When the report was made; it has to have all payments until then
     #[arg(long, value_name = "TIME", requires = "ledger")]
     as_of: Option<String>,
@@ -47,10 +46,9 @@ struct Entry {
 }
 
 impl LedgerFlags {
-    /// Reads the report, where one is named.
+    /// Reads the report, if one was given.
     ///
-    /// # Errors
-    /// Usage for what cannot be read whole, or has two readings: what is left out of a report would be said to be missing.
+    /// Any unreadable or ambiguous line is a usage error, because a skipped payment would be reported as missing.
     pub(super) fn read(&self, context: &mut Context<'_>) -> Result<Option<Ledger>> {
         let (Some(path), Some(as_of)) = (&self.ledger, &self.as_of) else { return Ok(None) };
         let now = context.now();

@@ -56,7 +56,6 @@ pub struct Reconcile {
     change: ChangeFlags,
 }
 
-/// How far it may go.
 #[derive(Clone, Copy, Debug)]
 struct Limits {
     repairs: u64,
@@ -65,8 +64,8 @@ struct Limits {
 }
 
 impl Limits {
-    /// Whether so many questions have no answer that nothing is to be repaired, even if the `left` ones are all answered.
-    fn silent(self, questions: Questions, left: u64) -> bool {
+    /// Whether too many questions are unanswered to repair anything, even if the remaining `left` all get answers.
+    fn too_many_unanswered(self, questions: Questions, left: u64) -> bool {
         questions.unknown * 100 > u64::from(self.unknown) * (questions.asked + left)
     }
 }
@@ -74,25 +73,19 @@ impl Limits {
 /// What a run does about the repairs that it proposes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Intent {
-    /// It leaves them to another run.
+    /// Leave them to another run.
     Propose,
-    /// It makes them.
     Apply,
-    /// It refuses them, for the participants do not answer.
+    /// Refuse them, because the participants do not answer.
     Refuse,
 }
 
 impl Reconcile {
-    /// Reconciles.
-    ///
-    /// # Errors
-    /// Usage for a kind of saga that is not known; conflict (6) where another run goes on or another number of repairs is
-    /// proposed than expected; what the queries run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definition = SagaFlags::from(self.name.as_str()).definitions(context)?.swap_remove(0);
         let apply = self.apply && !self.change.dry_run;
         let why = if apply { Some(changes::reason(context, &self.change)?) } else { None };
-        context.console.layout().visible(&report::KIND)?;
+        context.console.layout().shown(&report::KIND)?;
         let ledger = self.ledger.read(context)?;
         let service = context.store.read(async |tx| {
             if apply {
@@ -116,18 +109,18 @@ impl Reconcile {
             return Err(unanswered(error, &unknown, &format!("the invariant {invariant}")));
         }
         found.ask(context, &definition, &mut questions, limits).await?;
-        let silent = limits.silent(questions, 0);
-        let proposed = found.cases.iter().filter(|(_, case)| case.is_repair()).count() as u64;
-        if !silent && self.change.expect.is_some_and(|expected| expected != proposed) {
+        let too_many_unanswered = limits.too_many_unanswered(questions, 0);
+        let proposed = found.cases.iter().filter(|case| case.is_repair()).count() as u64;
+        if !too_many_unanswered && self.change.expect.is_some_and(|expected| expected != proposed) {
             return Err(Error::conflict(format!(
                 "nothing was changed: {proposed} repairs are proposed, and --expect says another number"
             )));
         }
-        if let (Some(why), false) = (&why, silent) {
+        if let (Some(why), false) = (&why, too_many_unanswered) {
             warn_of_production(context, &service, proposed)?;
             repairs::make(context, &definition, &mut found, why, &mut questions, limits, &mut lock).await?;
             book::failed_compensations(context, &definition, &service).await?;
-            // What is repaired is no finding any more; the report of it does not wait for that to succeed.
+            // Search again to close the findings of repaired sagas. The report is printed even if this fails.
             if found.repaired()
                 && let Err(error) = cases::find(context, &definition, &service, None, 0).await
             {
@@ -137,13 +130,13 @@ impl Reconcile {
                 ));
             }
         }
-        let intent = match (silent, apply) {
+        let intent = match (too_many_unanswered, apply) {
             (true, _) => Intent::Refuse,
             (false, true) => Intent::Apply,
             (false, false) => Intent::Propose,
         };
         let status = report::report(context, &definition, &found, questions, intent)?;
-        if !silent {
+        if !too_many_unanswered {
             return Ok(status);
         }
         let Questions { asked, unknown, .. } = questions;
@@ -165,7 +158,7 @@ fn warn_of_production(context: &mut Context<'_>, service: &str, proposed: u64) -
     changes::agree(context, Action::Reconcile, service, true, (count, count), |_| {}).map(drop)
 }
 
-/// What the exit code of a run says of its repairs.
+/// The exit code for these repair results.
 fn status(results: &[ItemResult]) -> ExitStatus {
     match saga::repair::status(results) {
         ExitStatus::Conflict => ExitStatus::Partial,

@@ -1,7 +1,7 @@
-//! Making the repairs that are proposed, and asking after those that were begun.
+//! Makes the proposed repairs, and follows up on unfinished ones.
 
 use super::Limits;
-use super::cases::{Case, Found};
+use super::cases::{Case, Reconciliation};
 use crate::commands::saga::ask::Questions;
 use crate::commands::saga::repair::{self, By, Task};
 use crate::context::Context;
@@ -11,22 +11,21 @@ use crate::error::Result;
 use crate::flags::reason::ActionReason;
 use crate::store::postgres::named_lock::NamedLock;
 
-/// Makes the repairs, as many as the limits allow. It ends early where the participants fall silent.
+/// Makes as many repairs as the limits allow, and stops early if the participants stop answering.
 ///
-/// # Errors
-/// Unavailable (8) where the database or the lock is gone; what was begun is gone on with by the next run.
+/// Fails with unavailable (8) if the connection or the lock is lost. The next run resumes what was begun.
 pub(super) async fn make(
     context: &mut Context<'_>,
     definition: &Definition,
-    found: &mut Found,
+    found: &mut Reconciliation,
     why: &ActionReason,
     questions: &mut Questions,
     limits: Limits,
     lock: &mut NamedLock,
 ) -> Result<()> {
     let mut begun = 0;
-    for (_, case) in &mut found.cases {
-        if case.to_go_on().is_none() && !case.is_repair() {
+    for case in &mut found.cases {
+        if case.resumable().is_none() && !case.is_repair() {
             continue;
         }
         if case.is_repair() {
@@ -35,7 +34,7 @@ pub(super) async fn make(
             }
             begun += 1;
         }
-        if limits.silent(*questions, 0) {
+        if limits.too_many_unanswered(*questions, 0) {
             return Ok(());
         }
         lock.still_held().await?;
@@ -46,7 +45,7 @@ pub(super) async fn make(
     Ok(())
 }
 
-/// What is to be done about a case: what was begun is gone on with under the name that it was begun by.
+/// Builds the task for a case. A resumed repair keeps the invariant that it was started under.
 fn task<'c>(definition: &'c Definition, case: &'c Case) -> Option<Task<'c>> {
     let chief = case.chief();
     let by = By::Job { policy: case.policy(), overdue: case.overdue.is_some() };
@@ -55,7 +54,7 @@ fn task<'c>(definition: &'c Definition, case: &'c Case) -> Option<Task<'c>> {
         Some(Proposal::NotUndone) => Some(Repair::Compensate),
         _ => None,
     };
-    let (invariant, repair) = match (case.to_go_on(), proposed) {
+    let (invariant, repair) = match (case.resumable(), proposed) {
         (Some(begun), proposed) if proposed.is_none_or(|repair| repair == begun.repair) => {
             (begun.invariant.as_str(), begun.repair)
         }

@@ -1,9 +1,9 @@
-//! The report of `reconcile`: a saga a row, with what is wrong, what the participants say, and what is or was to be done.
+//! The report of `reconcile`: one row per saga, with its problems, the participants' answers and the repair.
 
 use serde_json::json;
 
 use super::Intent;
-use super::cases::{Case, Found};
+use super::cases::{Case, Reconciliation};
 use crate::commands::saga::ask::Questions;
 use crate::context::Context;
 use crate::domain::change::ItemResult;
@@ -11,21 +11,17 @@ use crate::domain::printed::command;
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::Proposal;
 use crate::error::{ExitStatus, Result};
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::view::{Column, Kind, Shape, Summary};
 
-/// Prints it; gives the exit code.
-///
-/// # Errors
-/// Usage when `--columns` names an unknown one; output (74).
 pub(super) fn report(
     context: &mut Context<'_>,
     definition: &Definition,
-    found: &Found,
+    found: &Reconciliation,
     questions: Questions,
     intent: Intent,
 ) -> Result<ExitStatus> {
     let applied = intent == Intent::Apply;
-    let count = |wanted: &str| found.cases.iter().filter(|(_, case)| proposed(case).0 == wanted).count();
+    let count = |wanted: &str| found.cases.iter().filter(|case| proposed(case).0 == wanted).count();
     let names = ["compensate", "complete", "record", "wait", "human"];
     let mut summary: Summary = names.iter().map(|name| ((*name).to_owned(), json!(count(name)))).collect();
     for (name, number) in [
@@ -39,16 +35,13 @@ pub(super) fn report(
         summary.insert(name.to_owned(), json!(number));
     }
     summary.insert("applied".to_owned(), json!(applied));
-    let rows = found.cases.iter().map(|(id, case)| cells(definition, id, case)).collect();
-    let status = context.emit(&KIND, rows, &summary)?;
+    let status = context.emit(&KIND, &found.cases, &summary)?;
     notes(context, definition, found, intent);
     let results: Vec<ItemResult> = found
         .cases
         .iter()
-        .filter(|(_, case)| applied && (case.repaired.is_some() || case.is_repair()))
-        .map(|(_, case)| {
-            case.repaired.as_ref().map_or(ItemResult::Skipped, |repaired| repaired.outcome.result)
-        })
+        .filter(|case| applied && (case.repaired.is_some() || case.is_repair()))
+        .map(|case| case.repaired.as_ref().map_or(ItemResult::Skipped, |repaired| repaired.outcome.result))
         .collect();
     Ok(match super::status(&results) {
         ExitStatus::Ok if !found.unchecked.is_empty() => ExitStatus::Partial,
@@ -57,7 +50,7 @@ pub(super) fn report(
     })
 }
 
-fn notes(context: &mut Context<'_>, definition: &Definition, found: &Found, intent: Intent) {
+fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliation, intent: Intent) {
     let name = &definition.name;
     for (invariant, error) in &found.unchecked {
         let why = error.with_causes();
@@ -65,11 +58,11 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Found, inte
             "the invariant {invariant} could not be checked, and until it can be, no saga is repaired: {why}"
         ));
     }
-    let repairs = found.cases.iter().filter(|(_, case)| case.is_repair() && case.repaired.is_none()).count();
+    let repairs = found.cases.iter().filter(|case| case.is_repair() && case.repaired.is_none()).count();
     match intent {
         // A run that makes repairs refuses them while an invariant cannot be checked.
         Intent::Propose if repairs > 0 && found.unchecked.is_empty() => {
-            // With the same ledger and limits, for another run could propose more.
+            // Suggest the same command, because another ledger or other limits could propose more.
             context.console.note(&format!(
                 "Nothing was repaired. To make all proposed repairs, run the same command with `--apply --max-repairs {repairs}`"
             ));
@@ -79,7 +72,7 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Found, inte
         }
         _ => {}
     }
-    let human = found.cases.iter().filter(|(_, case)| proposed(case).0 == "human").count();
+    let human = found.cases.iter().filter(|case| proposed(case).0 == "human").count();
     if human > 0 {
         context.console.note(&format!(
             "{human} sagas need a person; to see all open findings: {}",
@@ -101,7 +94,7 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Found, inte
     }
 }
 
-/// What is to be done, as a stable word, and why nothing is.
+/// The stable name of the proposal, and the reason if no repair is made.
 fn proposed(case: &Case) -> (&'static str, Option<&str>) {
     match &case.proposal {
         Some(Proposal::Make(repair)) => (repair.name(), None),
@@ -112,72 +105,63 @@ fn proposed(case: &Case) -> (&'static str, Option<&str>) {
     }
 }
 
-fn cells(definition: &Definition, id: &str, case: &Case) -> Vec<Cell> {
-    let saga = case.saga.as_ref();
-    let repaired = case.repaired.as_ref();
-    let answers: Vec<String> =
-        case.told.iter().map(|told| format!("{} {}", told.probe, told.answer.name())).collect();
-    let wrong: Vec<String> = case.wrong.iter().map(|wrong| wrong.what.clone()).collect();
-    let message = match repaired {
-        Some(repaired) => repaired.outcome.message.clone(),
-        None => {
-            let why = proposed(case).1.unwrap_or_default();
-            let parts = [wrong.join(", "), answers.join(", "), why.to_owned()];
-            parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
-        }
-    };
-    vec![
-        id.into(),
-        saga.and_then(|saga| saga.state.clone()).into(),
-        proposed(case).0.into(),
-        repaired.map(|repaired| repaired.outcome.result.name()).map_or(Cell::None, Cell::text),
-        saga.and_then(|saga| saga.amount).map(|amount| amount.to_string()).into(),
-        saga.and_then(|saga| saga.currency.clone()).into(),
-        wrong.into(),
-        answers.into(),
-        repaired.and_then(|repaired| repaired.state).map_or(Cell::None, |state| state.name().into()),
-        case.chief().map(|chief| chief.invariant.clone()).into(),
-        saga.map_or(Cell::None, |saga| definition.standing(saga).name().into()),
-        case.overdue.into(),
-        repaired.map(|repaired| repaired.operation_id).into(),
-        message.into(),
-    ]
+fn answers(case: &Case) -> Vec<String> {
+    case.answers.iter().map(|reply| format!("{} {}", reply.probe, reply.answer.name())).collect()
 }
 
-/// The report of `reconcile`.
-pub static KIND: Kind = Kind {
+fn problems(case: &Case) -> Vec<String> {
+    case.problems.iter().map(|problem| problem.what.clone()).collect()
+}
+
+fn message(case: &Case) -> String {
+    if let Some(repaired) = &case.repaired {
+        return repaired.outcome.message.clone();
+    }
+    let why = proposed(case).1.unwrap_or_default();
+    let parts = [problems(case).join(", "), answers(case).join(", "), why.to_owned()];
+    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
+}
+
+pub static KIND: Kind<Case> = Kind {
     name: "reconciliation",
     version: 1,
     doc: "One saga with a problem, and what is to be done about it",
     columns: &[
-        Column::new("saga_id", "the id of the saga").whole(),
-        Column::new("state", "its state, in the service's words; null: no saga has this id").spare_last(),
+        Column::new("saga_id", "the id of the saga").whole().shows(|case| case.saga_id.clone().into()),
+        Column::new("state", "its state, in the service's words; null: no saga has this id").spare_last()
+            .shows(|case| case.saga.as_ref().and_then(|saga| saga.state.clone()).into()),
         Column::new(
             "repair",
             "what is to be done: compensate, complete, record (its own compensation failed), wait (a participant does not answer, or a repair is running) or human (a person has to decide)",
-        ),
+        ).shows(|case| proposed(case).0.into()),
         Column::new(
             "result",
             "done, skipped, failed or pending (not confirmed yet); null: nothing was tried",
-        ),
-        Column::new("amount", "money at risk; an exact decimal as text").right().spare_last(),
-        Column::new("currency", "the currency of the amount").spare(),
-        Column::new("wrong", "what is wrong with it").wide(),
-        Column::new("probes", "what each participant says: durable, not-durable, repeated or unknown").wide(),
+        ).shows(|case| case.repaired.as_ref().map(|repaired| repaired.outcome.result.name()).into()),
+        Column::new("amount", "money at risk; an exact decimal as text").right().spare_last()
+            .shows(|case| case.saga.as_ref().and_then(|saga| Some(saga.amount?.to_string())).into()),
+        Column::new("currency", "the currency of the amount").spare()
+            .shows(|case| case.saga.as_ref().and_then(|saga| saga.currency.clone()).into()),
+        Column::new("wrong", "what is wrong with it").wide().shows(|case| problems(case).into()),
+        Column::new("probes", "what each participant says: durable, not-durable, repeated or unknown").wide()
+            .shows(|case| answers(case).into()),
         Column::new(
             "repair_state",
             "how far the repair is: started, made, unknown, refused, done, compensation-failed or failed",
         )
-        .wide(),
-        Column::new("invariant", "the invariant that the repair is for").wide(),
-        Column::new("standing", "its standing, as in `saga list`").wide(),
-        Column::new("overdue_since", "since when it is late").wide(),
-        Column::new("operation_id", "the operation of the repair in the record").wide(),
+        .wide().shows(|case| case.repaired.as_ref().and_then(|repaired| Some(repaired.state?.name())).into()),
+        Column::new("invariant", "the invariant that the repair is for").wide()
+            .shows(|case| case.chief().map(|problem| problem.invariant.clone()).into()),
+        Column::new("standing", "its standing, as in `saga list`").wide()
+            .shows(|case| case.standing.map(|standing| standing.name()).into()),
+        Column::new("overdue_since", "since when it is late").wide().shows(|case| case.overdue.into()),
+        Column::new("operation_id", "the operation of the repair in the record").wide()
+            .shows(|case| case.repaired.as_ref().map(|repaired| repaired.operation_id).into()),
         Column::new(
             "message",
             "what is wrong, what the participants say and why nothing is done, or what became of the repair",
         )
-        .whole(),
+        .whole().shows(|case| message(case).into()),
     ],
     id: "saga_id",
     shape: Shape::List,

@@ -1,4 +1,4 @@
-//! What `runbook` is asked for.
+//! The arguments of `runbook`, and the settings that its steps inherit.
 
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::file;
-use super::process::Surroundings;
+use super::process::Launcher;
 use super::steps::Steps;
 use crate::commands::running_alone::AloneFlags;
 use crate::context::Context;
@@ -33,7 +33,7 @@ pub struct RunbookArgs {
     #[command(flatten)]
     alone: AloneFlags,
     /// Why the changes are made, for the record [default: what the file says] [env: WHIZBANG_REASON]
-    // Another name than that of a change, which has to be given a reason: this one may have it from the file.
+    // The id differs from that of a change's `--reason`, which is required. This one may come from the file.
     #[arg(long = "reason", id = "runbook_reason", value_name = "TEXT", help_heading = "Change")]
     reason: Option<String>,
     /// Ticket of the changes [default: what the file says] [env: WHIZBANG_TICKET]
@@ -51,10 +51,7 @@ pub struct RunbookArgs {
 const EXAMPLE: &str = include_str!("example.toml");
 
 impl RunbookArgs {
-    /// Answers what needs no database: `--example` and `--check`.
-    ///
-    /// # Errors
-    /// Configuration for a file that is wrong; output (74).
+    /// Handles `--example` and `--check`, which need no database.
     pub fn run_alone(&self, console: &mut Console, program: clap::Command) -> Result<Option<ExitStatus>> {
         if self.example {
             console.print(EXAMPLE)?;
@@ -77,10 +74,7 @@ impl RunbookArgs {
         self.file.as_deref().unwrap_or(Path::new(""))
     }
 
-    /// Runs the steps, each a command of the program as it is defined.
-    ///
-    /// # Errors
-    /// Configuration for a file that is wrong; conflict (6) while it runs elsewhere; what its record runs into.
+    /// Validates the steps against the command definitions in `program`, and runs them.
     pub async fn run(self, context: &mut Context<'_>, program: clap::Command) -> Result<ExitStatus> {
         let book = file::read(self.file(), program)?;
         if context.globals.connection.all_schemas || context.globals.connection.schemas.len() > 1 {
@@ -93,7 +87,7 @@ impl RunbookArgs {
         Steps { book: &book, dry_run: self.dry_run, yes: self.yes || book.yes }.run(context).await
     }
 
-    /// With what the command line and the environment say about its changes.
+    /// Takes the reason and the ticket from the flags, the file or the environment, in that order.
     fn completed(&self, mut book: Runbook, context: &Context<'_>) -> Result<Runbook> {
         let settings = &context.settings;
         let of = |flag: &Option<String>, file: Option<String>, variable: Option<&String>| {
@@ -110,16 +104,10 @@ impl RunbookArgs {
     }
 }
 
-/// What the steps are to be run with: what the runbook itself was given, as variables, so that no password stands among the
-/// arguments of a process.
+/// Passes the runbook's settings on to its steps.
 ///
-/// # Errors
-/// Failed (1) where the path of this program cannot be learned.
-pub fn surroundings(
-    context: &Context<'_>,
-    book: &Runbook,
-    parent: Option<uuid::Uuid>,
-) -> Result<Surroundings> {
+/// They go into environment variables, so that no password appears in the arguments of a process.
+pub fn launcher(context: &Context<'_>, book: &Runbook, parent: Option<uuid::Uuid>) -> Result<Launcher> {
     let connection = &context.globals.connection;
     let mut env = context.env.clone();
     let mut set = |name: &str, value: Option<OsString>| {
@@ -130,7 +118,7 @@ pub fn surroundings(
     let duration = |limit: Option<std::time::Duration>| {
         limit.map(|limit| humantime::format_duration(limit).to_string().replace(' ', "").into())
     };
-    // Where a flag names the one, the other must not be in the way.
+    // A profile given by flag must not conflict with an inherited URL, and vice versa.
     if connection.profile.is_some() {
         set("WHIZBANG_DATABASE_URL", Some(OsString::new()));
     }
@@ -143,13 +131,13 @@ pub fn surroundings(
     set("WHIZBANG_STATEMENT_TIMEOUT", duration(connection.statement_timeout));
     set("WHIZBANG_LOCK_TIMEOUT", duration(connection.lock_timeout));
     set("WHIZBANG_CONNECT_TIMEOUT", duration(connection.connect_timeout));
-    // The runbook's own time is for all of it.
+    // The runbook's timeout covers the whole run, not each step.
     set("WHIZBANG_TIMEOUT", Some(OsString::new()));
     set("WHIZBANG_ACTOR", connection.actor.clone().map(Into::into));
     set("WHIZBANG_REASON", book.reason.clone().map(Into::into));
     set("WHIZBANG_TICKET", book.ticket.clone().map(Into::into));
     set(PARENT_OPERATION, Some(parent.map(|parent| parent.to_string()).unwrap_or_default().into()));
-    // The runbook's lock holds on its own server alone.
+    // The runbook's lock is valid only on its own server.
     set(PARENT_SERVER, Some(context.store.target().place().into()));
     let output = &context.globals.output;
     let mut flags = Vec::new();
@@ -161,5 +149,5 @@ pub fn surroundings(
     }
     flags.extend(std::iter::repeat_n("--verbose", usize::from(output.verbose)));
     let variables = env.variables().iter().filter(|(_, value)| !value.is_empty());
-    Surroundings::new(flags, variables.map(|(name, value)| (name.clone(), value.clone())).collect())
+    Launcher::new(flags, variables.map(|(name, value)| (name.clone(), value.clone())).collect())
 }

@@ -1,4 +1,4 @@
-//! A runbook as a file: TOML, every key known, every command one that can be run.
+//! Parses a runbook's TOML file, rejecting unknown keys and invalid commands.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -15,11 +15,11 @@ use crate::error::{Error, Result};
 use crate::globals::Globals;
 use crate::view::Format;
 
-/// The description of the format, which `--help` shows: a key a line, with its meaning.
+/// The format description that `--help` shows, one key per line.
 const FORMAT: &str = include_str!("format.txt");
 
-/// Commands that a step cannot be: they need a terminal, or would hold the runbook's own lock.
-const NOT_HERE: [&str; 3] = ["runbook", "watch", "demo"];
+/// Commands that a step may not run, because they need a terminal or would take the runbook's own lock.
+const FORBIDDEN_COMMANDS: [&str; 3] = ["runbook", "watch", "demo"];
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -81,7 +81,7 @@ impl<T> Default for OneOrMany<T> {
 
 impl<'de, T: Deserialize<'de>> Deserialize<'de> for OneOrMany<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Self, D::Error> {
-        // By hand and not as an untagged enum, which forgets what is wrong with the value.
+        // An untagged enum would lose the reason why a value is invalid.
         let value = toml::Value::deserialize(deserializer)?;
         let values = match value {
             toml::Value::Array(values) => values,
@@ -118,16 +118,13 @@ fn comparisons<'de, D: Deserializer<'de>>(
     values.into_iter().map(|(key, value)| Ok((key, comparison(&value)?))).collect()
 }
 
-/// What is wrong, and at which byte of the file.
-struct Wrong {
+/// A mistake in the file, with its byte offset.
+struct Mistake {
     at: usize,
     what: String,
 }
 
-/// Reads a runbook, and makes sure of all of it before anything runs.
-///
-/// # Errors
-/// Configuration (78): what is wrong in which line, and how it is written right.
+/// Reads a runbook and validates all of it before anything runs.
 pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
     let shown = path.display();
     let text = std::fs::read_to_string(path)
@@ -141,14 +138,14 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
     })?;
     let stem = || path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
     runbook(file, stem, &program).map_err(|all| {
-        let mut told = all.iter().map(|Wrong { at, what }| format!("line {}: {what}", line_of(*at)));
+        let mut told = all.iter().map(|Mistake { at, what }| format!("line {}: {what}", line_of(*at)));
         let first =
             Error::config(format!("the runbook {shown} is wrong in {}", told.next().unwrap_or_default()));
         told.fold(first, |error, more| error.hint(format!("it is wrong in {more}, too")))
     })
 }
 
-/// How a wrong line is written right: as the description of the format has its key.
+/// Suggests how to fix a line, using the format description of its key.
 fn right_form(line: &str) -> String {
     let key = line.split('=').next().unwrap_or_default().trim();
     if let Some(toml::Value::String(words)) =
@@ -168,7 +165,7 @@ fn right_form(line: &str) -> String {
     }
 }
 
-/// `run` with these words.
+/// Formats the words as a `run = [..]` line.
 fn array<'w>(words: impl Iterator<Item = &'w str>) -> String {
     let words: Vec<String> = words.map(|word| serde_json::Value::from(word).to_string()).collect();
     format!("run = [{}]", words.join(", "))
@@ -178,18 +175,18 @@ fn runbook(
     file: RunbookFile,
     stem: impl Fn() -> String,
     program: &clap::Command,
-) -> std::result::Result<Runbook, Vec<Wrong>> {
+) -> std::result::Result<Runbook, Vec<Mistake>> {
     let name = file.name.unwrap_or_else(stem);
     let mut wrong = Vec::new();
     for (what, text) in
         [("name", Some(&name)), ("reason", file.reason.as_ref()), ("ticket", file.ticket.as_ref())]
     {
         if text.is_some_and(|text| text.trim().is_empty() || contains_control(text)) {
-            wrong.push(Wrong { at: 0, what: format!("its {what} is empty or has control characters") });
+            wrong.push(Mistake { at: 0, what: format!("its {what} is empty or has control characters") });
         }
     }
     if file.step.is_empty() {
-        wrong.push(Wrong { at: 0, what: "it has no [[step]]".to_owned() });
+        wrong.push(Mistake { at: 0, what: "it has no [[step]]".to_owned() });
     }
     let mut steps: Vec<Step> = Vec::with_capacity(file.step.len());
     for step in file.step {
@@ -198,12 +195,12 @@ fn runbook(
         let before: Vec<&str> = steps.iter().map(|step| step.name.as_str()).collect();
         if name.trim().is_empty() || contains_control(&name) {
             let what = "a step has an empty name, or one with control characters".to_owned();
-            wrong.push(Wrong { at: named_at, what });
+            wrong.push(Mistake { at: named_at, what });
         } else if before.contains(&name.as_str()) {
-            wrong.push(Wrong { at: named_at, what: format!("two steps have the name `{name}`") });
+            wrong.push(Mistake { at: named_at, what: format!("two steps have the name `{name}`") });
         }
         let unknown = step.when.0.iter().filter(|condition| !before.contains(&condition.step.as_str()));
-        wrong.extend(unknown.map(|condition| Wrong {
+        wrong.extend(unknown.map(|condition| Mistake {
             at: named_at,
             what: format!(
                 "step `{name}` has a condition on `{}`, which is no step before it",
@@ -211,7 +208,7 @@ fn runbook(
             ),
         }));
         if let Err(what) = runnable(&run, program) {
-            wrong.push(Wrong { at: run_at, what: format!("step `{name}` {what}") });
+            wrong.push(Mistake { at: run_at, what: format!("step `{name}` {what}") });
         }
         steps.push(Step {
             when: step.when.0.into_iter().map(condition).collect(),
@@ -238,9 +235,9 @@ fn condition(file: ConditionFile) -> Condition {
     }
 }
 
-/// Fails for words that are no command line, or one that a runbook gives otherwise.
+/// Rejects an invalid command line, or one with flags that the runbook sets itself.
 fn runnable(run: &[String], program: &clap::Command) -> std::result::Result<(), String> {
-    if let Some(first) = run.first().filter(|first| NOT_HERE.contains(&first.as_str())) {
+    if let Some(first) = run.first().filter(|first| FORBIDDEN_COMMANDS.contains(&first.as_str())) {
         return Err(format!("runs `{first}`, which no step can"));
     }
     match run {
@@ -290,7 +287,7 @@ mod tests {
 
     fn read_text(text: &str) -> std::result::Result<Runbook, String> {
         let file: RunbookFile = toml::from_str(text).map_err(|error| error.message().to_owned())?;
-        let all = |all: Vec<Wrong>| all.into_iter().map(|wrong| wrong.what).collect::<Vec<_>>().join("; ");
+        let all = |all: Vec<Mistake>| all.into_iter().map(|wrong| wrong.what).collect::<Vec<_>>().join("; ");
         runbook(file, || "stem".to_owned(), &<Cli as clap::CommandFactory>::command()).map_err(all)
     }
 
@@ -299,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn a_runbook_says_all_that_its_steps_need() {
+    fn step_options_are_parsed() {
         let text = step("")
             + "[[step]]\nname = \"b\"\nrun = [\"dlq\", \"list\", \"--failure-reason\", \"throttled\"]\nallow = 4\n\
                timeout = \"2m\"\nwhen = { step = \"a\", exit = [0, 3], rows = \">0\", summary = { done = 2 } }\n";
@@ -326,7 +323,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_with_a_runbook_is_said_before_anything_runs() {
+    fn mistakes_are_reported_before_anything_runs() {
         for (text, wrong) in [
             (String::new(), "has no [[step]]"),
             (step("color = 1\n"), "unknown field `color`"),

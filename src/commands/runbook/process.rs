@@ -1,5 +1,6 @@
-//! A step as a process of its own: it has its own connection and runtime, a panic or a hang of it is one failed step, and its
-//! Ctrl-C is handled as ever.
+//! Runs each step as a child process.
+//!
+//! A step thus has its own connection and runtime, handles Ctrl-C as usual, and a panic or hang fails only that step.
 
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -13,42 +14,36 @@ use tokio::io::AsyncReadExt;
 use tokio::process::{Child, Command};
 
 use crate::domain::printed::program;
-use crate::domain::runbook::{Ran, Step};
+use crate::domain::runbook::{Step, StepOutput};
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, PARENT_OPERATION};
 
 /// More than any report of a runbook's step needs.
 const LONGEST_OUTPUT: u64 = 16 * 1024 * 1024;
-/// How long a step that is over its time, or asked to stop, has for taking its statement back.
+/// How long a step gets to cancel its statement after a timeout or a request to stop.
 const GRACE: Duration = Duration::from_secs(15);
 const POLL: Duration = Duration::from_millis(20);
 
-/// What all steps have in common.
-pub struct Surroundings {
+/// Starts steps with the flags and environment that they share.
+pub struct Launcher {
     /// This program.
     program: PathBuf,
-    /// The flags for what is printed meanwhile.
+    /// Output flags, such as `--quiet`.
     flags: Vec<&'static str>,
     environment: Vec<(OsString, OsString)>,
 }
 
-impl Surroundings {
-    /// # Errors
-    /// Failed (1) where the path of this program cannot be learned.
+impl Launcher {
     pub fn new(flags: Vec<&'static str>, environment: Vec<(OsString, OsString)>) -> Result<Self> {
         let program = std::env::current_exe()
             .map_err(|cause| Error::new(ExitStatus::Failed, "cannot find this program").because(cause))?;
         Ok(Self { program, flags, environment })
     }
 
-    /// Runs a step, with these flags besides its own, to its end or that of its time; gives what it came to and what it printed
-    /// where that is no report.
-    ///
-    /// # Errors
-    /// Failed (1) where it cannot be started.
-    pub async fn run(&self, step: &Step, besides: &[&str]) -> Result<(Ran, Option<String>)> {
+    /// Runs a step with extra flags until it ends or times out. Returns its result and any output that is not a report.
+    pub async fn run(&self, step: &Step, extra_flags: &[&str]) -> Result<(StepOutput, Option<String>)> {
         let mut command = Command::new(&self.program);
-        command.arg0(program()).args(&step.run).args(besides).args(&self.flags);
+        command.arg0(program()).args(&step.run).args(extra_flags).args(&self.flags);
         if step.reports {
             command.args(["-o", "json"]);
         }
@@ -56,17 +51,17 @@ impl Surroundings {
             command.arg("--timeout").arg(humantime::format_duration(timeout).to_string().replace(' ', ""));
         }
         command.env_clear().envs(self.environment.iter().map(|(name, value)| (name, value)));
-        // Not our standard input: which step would it be for?
+        // Standard input is not passed on, because it is unclear which step should get it.
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         let cannot = |cause: std::io::Error| {
             Error::new(ExitStatus::Failed, format!("cannot run step `{}`", step.name)).because(cause)
         };
-        let mut running = Running(command.spawn().map_err(cannot)?);
+        let mut running = RunningStep(command.spawn().map_err(cannot)?);
         let ended = async {
             let mut printed = Vec::new();
             if let Some(pipe) = running.0.stdout.take() {
                 let mut pipe = pipe.take(LONGEST_OUTPUT);
-                // What it printed before an error still says more than nothing.
+                // After a read error, partial output is better than none.
                 let _ = pipe.read_to_end(&mut printed).await;
                 let _ = tokio::io::copy(pipe.get_mut(), &mut tokio::io::sink()).await;
             }
@@ -77,50 +72,56 @@ impl Surroundings {
             None => Ok(ended.await),
         };
         let Ok(ended) = ended else {
-            let ran = Ran { exit: ExitStatus::Timeout as u8, ..Ran::default() };
+            let ran = StepOutput { exit: ExitStatus::Timeout as u8, ..StepOutput::default() };
             return Ok((ran, Some("it did not stop when its time was over".to_owned())));
         };
         let (status, printed) = ended.map_err(cannot)?;
-        // A process that a signal ended has no exit code.
+        // A process killed by a signal has no exit code.
         let exit = status.code().and_then(|code| u8::try_from(code).ok()).unwrap_or(ExitStatus::Failed as u8);
         let report = step.reports.then(|| serde_json::from_slice::<Value>(&printed).ok()).flatten();
         Ok(match report {
             Some(report) => {
                 let rows = report["data"].as_array().and_then(|rows| i64::try_from(rows.len()).ok());
                 (
-                    Ran { exit, rows, summary: report["summary"].as_object().cloned().unwrap_or_default() },
+                    StepOutput {
+                        exit,
+                        rows,
+                        summary: report["summary"].as_object().cloned().unwrap_or_default(),
+                    },
                     None,
                 )
             }
             None => (
-                Ran { exit, ..Ran::default() },
+                StepOutput { exit, ..StepOutput::default() },
                 Some(String::from_utf8_lossy(&printed).trim().to_owned()).filter(|text| !text.is_empty()),
             ),
         })
     }
 }
 
-/// In a step that is a part of a runbook's operation: ends with the runbook, also where that is killed, for its next run
-/// begins at once. Elsewhere than on Linux a step goes on to its end then.
+/// Makes a step of a runbook's operation end with the runbook, even if that is killed, because the next run may start
+/// at once.
+///
+/// This works only on Linux. Elsewhere the step runs to completion.
 #[cfg_attr(not(target_os = "linux"), allow(unused_variables))]
 pub fn end_with_it(env: &Env) {
     #[cfg(target_os = "linux")]
     if env.var(PARENT_OPERATION).is_some() {
-        // Without it nothing is wrong but this.
+        // If this fails, the step can outlive the runbook but otherwise works.
         let _ = nix::sys::prctl::set_pdeathsig(Signal::SIGTERM);
     }
 }
 
-/// A step that may have to be stopped: the runbook is dropped where it is, on Ctrl-C and when its time is over.
-struct Running(Child);
+/// Stops the step when dropped, which happens on Ctrl-C and when the runbook times out.
+struct RunningStep(Child);
 
-impl Drop for Running {
+impl Drop for RunningStep {
     fn drop(&mut self) {
         let Some(id) = self.0.id().and_then(|id| i32::try_from(id).ok()) else { return };
         if !matches!(self.0.try_wait(), Ok(None)) {
             return;
         }
-        // Asked, it takes back what it has not committed; it may have ended by itself meanwhile.
+        // SIGTERM lets the step roll back. It may have exited in the meantime.
         let _ = kill(Pid::from_raw(id), Signal::SIGTERM);
         let begun = Instant::now();
         while begun.elapsed() < GRACE {

@@ -4,45 +4,32 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::domain::runbook::{Ran, StepResult};
-use crate::view::{Cell, Column, Kind, Shape};
+use crate::domain::runbook::{StepOutput, StepResult};
+use crate::view::{Column, Kind, Shape};
 
-/// A step with what became of it.
+/// A step and its result.
 pub struct Line {
-    /// Its name.
     pub name: String,
-    /// What became of it.
     pub result: StepResult,
-    /// What it ran, as one line.
     pub command: String,
-    /// What it came to, where it ran.
-    pub ran: Option<Ran>,
-    /// How long that took.
+    /// `None` if the step did not run.
+    pub ran: Option<StepOutput>,
     pub took: Option<Duration>,
-    /// Why it was not done, or what it printed that is no report.
+    /// Why the step was not done, or its output if that is not a report.
     pub message: Option<String>,
 }
 
 impl Line {
-    /// As a row of the report.
-    pub fn cells(&self) -> Vec<Cell> {
-        let ran = self.ran.as_ref();
-        let took =
-            self.took.map(|took| Duration::from_millis(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)));
-        vec![
-            self.name.clone().into(),
-            self.result.name().into(),
-            ran.map(|ran| i32::from(ran.exit)).into(),
-            took.into(),
-            ran.and_then(|ran| ran.rows).into(),
-            self.command.clone().into(),
-            ran.filter(|ran| !ran.summary.is_empty())
-                .map_or(Cell::None, |ran| Cell::Json(json!(ran.summary))),
-            self.message.clone().into(),
-        ]
+    /// The duration, cut to whole milliseconds.
+    fn duration(&self) -> Option<Duration> {
+        self.took.map(|took| Duration::from_millis(u64::try_from(took.as_millis()).unwrap_or(u64::MAX)))
     }
 
-    /// What its item of the record says of it.
+    fn summary(&self) -> Option<Value> {
+        self.ran.as_ref().filter(|ran| !ran.summary.is_empty()).map(|ran| json!(ran.summary))
+    }
+
+    /// The result as it is stored in the operation's item.
     pub fn after(&self) -> Value {
         match &self.ran {
             Some(ran) => json!({"exit_code": ran.exit, "rows": ran.rows, "summary": ran.summary}),
@@ -51,23 +38,29 @@ impl Line {
     }
 }
 
-/// The report of `runbook`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<Line> = Kind {
     name: "runbook",
     version: 1,
     doc: "One step of a runbook, with what became of it",
     columns: &[
-        Column::new("step", "its name"),
+        Column::new("step", "its name").shows(|step| step.name.clone().into()),
         Column::new(
             "result",
             "done, skipped (a condition does not hold), failed, or not-run (an earlier one failed)",
-        ),
-        Column::new("exit_code", "of its command; null where that was not run").right(),
-        Column::new("duration", "how long it ran").spare(),
-        Column::new("rows", "rows of its report; null where it made none").right(),
-        Column::new("command", "what it runs").spare(),
-        Column::new("summary", "the summary of its report").wide(),
-        Column::new("message", "why it was not done, or what it printed that is no report").whole(),
+        )
+        .shows(|step| step.result.name().into()),
+        Column::new("exit_code", "of its command; null where that was not run")
+            .right()
+            .shows(|step| step.ran.as_ref().map(|ran| i32::from(ran.exit)).into()),
+        Column::new("duration", "how long it ran").spare().shows(|step| step.duration().into()),
+        Column::new("rows", "rows of its report; null where it made none")
+            .right()
+            .shows(|step| step.ran.as_ref().and_then(|ran| ran.rows).into()),
+        Column::new("command", "what it runs").spare().shows(|step| step.command.clone().into()),
+        Column::new("summary", "the summary of its report").wide().shows(|step| step.summary().into()),
+        Column::new("message", "why it was not done, or what it printed that is no report")
+            .whole()
+            .shows(|step| step.message.clone().into()),
     ],
     id: "step",
     shape: Shape::List,

@@ -1,4 +1,4 @@
-//! Running the steps, and the record of it.
+//! Runs the steps of a runbook and records the operation.
 
 use std::collections::BTreeMap;
 use std::time::Instant;
@@ -6,40 +6,31 @@ use std::time::Instant;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::args::surroundings;
-use super::process::Surroundings;
+use super::args::launcher;
+use super::process::Launcher;
 use super::report::{KIND, Line};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::printed::is_change;
 use crate::domain::redact::command_line::redact_argv;
-use crate::domain::runbook::{Ran, Runbook, Step, StepResult, exit_of, worst};
+use crate::domain::runbook::{Runbook, Step, StepOutput, StepResult, exit_of, worst};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::Request;
 use crate::view::Summary;
 
-/// What ended a runbook that need not have ended.
 const SKIPPED: &str =
     "It skipped messages, which ends the runbook. To go on, add this line to the step: allow_skipped = true";
 
-/// What ends a runbook that was to end so.
 const FOUND: &str = "It found something, and its --fail-if-found or --fail-if-new makes that a failure";
 
-/// A runbook that is to be run.
 pub struct Steps<'b> {
-    /// What it says.
     pub book: &'b Runbook,
-    /// Whether its changes are only shown.
     pub dry_run: bool,
     /// Whether its changes are made without asking.
     pub yes: bool,
 }
 
 impl Steps<'_> {
-    /// Runs them, and reports.
-    ///
-    /// # Errors
-    /// Usage for a change without a reason; what the record runs into.
     pub async fn run(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let changes = self.book.steps.iter().any(changes);
         let request = match changes && !self.dry_run {
@@ -49,15 +40,14 @@ impl Steps<'_> {
         if let Some(request) = &request {
             context.store.begin_operation(request).await?;
         }
-        let surroundings =
-            surroundings(context, self.book, request.as_ref().map(|request| request.operation_id))?;
+        let launcher = launcher(context, self.book, request.as_ref().map(|request| request.operation_id))?;
         let mut lines: Vec<Line> = Vec::with_capacity(self.book.steps.len());
         let mut exits = Vec::new();
         for (number, step) in (1..).zip(&self.book.steps) {
             let failed = lines.iter().any(|line| line.result == StepResult::Failed);
             let (line, exit) = match failed {
                 true => (line(step, StepResult::NotRun, None, None), ExitStatus::Ok),
-                false => self.step(context, &surroundings, step, number, &lines).await,
+                false => self.step(context, &launcher, step, number, &lines).await,
             };
             exits.push(exit);
             lines.push(line);
@@ -103,16 +93,16 @@ impl Steps<'_> {
         })
     }
 
-    /// Runs a step where its conditions hold; gives the exit code that it means for the runbook too.
+    /// Runs a step if its conditions hold. Also returns what it contributes to the runbook's exit code.
     async fn step(
         &self,
         context: &mut Context<'_>,
-        surroundings: &Surroundings,
+        launcher: &Launcher,
         step: &Step,
         number: usize,
         before: &[Line],
     ) -> (Line, ExitStatus) {
-        let ran: BTreeMap<&str, &Ran> =
+        let ran: BTreeMap<&str, &StepOutput> =
             before.iter().filter_map(|line| Some((line.name.as_str(), line.ran.as_ref()?))).collect();
         let mut as_if = None;
         for condition in &step.when {
@@ -137,16 +127,16 @@ impl Steps<'_> {
             }
         }
         context.console.note(&format!("step {number}/{}: {}", self.book.steps.len(), step.name));
-        let mut besides = Vec::new();
+        let mut extra_flags = Vec::new();
         let given = |flag: &str| step.run.iter().any(|word| word == flag);
         for (flag, wanted) in [("--dry-run", self.dry_run), ("--yes", self.yes)] {
             if wanted && changes(step) && !given(flag) {
-                besides.push(flag);
+                extra_flags.push(flag);
             }
         }
         let begun = Instant::now();
         let looking = self.dry_run.then(|| without_memory(step));
-        match surroundings.run(looking.as_ref().unwrap_or(step), &besides).await {
+        match launcher.run(looking.as_ref().unwrap_or(step), &extra_flags).await {
             Ok((ran, message)) => {
                 let exit = exit_of(step, &ran);
                 let result = if step.allows(&ran) { StepResult::Done } else { StepResult::Failed };
@@ -182,7 +172,7 @@ impl Steps<'_> {
         if nothing_to_say && context.console.layout().is_for_people() {
             return Ok(());
         }
-        context.emit(&KIND, lines.iter().map(Line::cells).collect(), &summary)?;
+        context.emit(&KIND, lines, &summary)?;
         let mut totals = format!(
             "runbook {}: {} steps, {} done, {} skipped, {} failed, {} not run",
             self.book.name,
@@ -203,7 +193,7 @@ impl Steps<'_> {
     }
 }
 
-/// The step as a dry run runs it: what that one finds is not reported yet, so `--fail-if-new` must not remember it.
+/// Replaces `--fail-if-new` for a dry run, which must not remember its findings as already reported.
 fn without_memory(step: &Step) -> Step {
     let mut run = Vec::with_capacity(step.run.len());
     let mut words = step.run.iter();
@@ -221,7 +211,7 @@ fn changes(step: &Step) -> bool {
     is_change(&step.run.join(" "))
 }
 
-fn line(step: &Step, result: StepResult, ran: Option<Ran>, message: Option<String>) -> Line {
+fn line(step: &Step, result: StepResult, ran: Option<StepOutput>, message: Option<String>) -> Line {
     let command = redact_argv(&step.run).join(" ");
     Line { name: step.name.clone(), result, command, ran, took: None, message }
 }

@@ -1,4 +1,6 @@
-//! Asks the participants of a saga, by the probes of the configuration. Whatever goes wrong makes an answer unknown.
+//! Runs the configured probes against the participants of a saga.
+//!
+//! A probe that fails answers "unknown". Only a lost database connection is an error.
 
 use std::time::{Duration, Instant};
 
@@ -8,43 +10,35 @@ use super::process;
 use crate::context::Context;
 use crate::domain::saga::Definition;
 use crate::domain::saga::call::{Answer, Callee, Probe, arguments};
-use crate::domain::saga::repair::Told;
+use crate::domain::saga::repair::ParticipantAnswer;
 use crate::error::{ExitStatus, Result};
 use crate::store::service::sagas;
 
-/// What came of a probe.
 #[derive(Clone, Debug)]
-pub struct Asked {
-    /// The answer.
+pub struct Reply {
     pub answer: Answer,
-    /// What the participant said besides.
+    /// Anything else that the participant returned.
     pub details: Option<Value>,
-    /// How long it took.
     pub took: Duration,
 }
 
-/// Questions to participants, so many a second at the most.
+/// Runs probes at a limited rate per second, and counts the answers.
 #[derive(Clone, Copy, Debug)]
 pub struct Questions {
     pause: Duration,
     last: Option<Instant>,
-    /// How many were asked.
     pub asked: u64,
-    /// How many of them nobody could answer.
+    /// How many of the answers were unknown.
     pub unknown: u64,
 }
 
 impl Questions {
-    /// None asked so far.
     pub fn at(rate: u32) -> Self {
         Self { pause: Duration::from_secs(1) / rate.max(1), last: None, asked: 0, unknown: 0 }
     }
 
-    /// Asks one participant about one saga, when it is time.
-    ///
-    /// # Errors
-    /// Where the database cannot be reached any more.
-    pub async fn ask(&mut self, context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<Asked> {
+    /// Asks one participant about one saga, as soon as the rate limit allows.
+    pub async fn ask(&mut self, context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<Reply> {
         if let Some(last) = self.last {
             tokio::time::sleep(self.pause.saturating_sub(last.elapsed())).await;
         }
@@ -56,29 +50,22 @@ impl Questions {
     }
 
     /// Asks all participants about one saga.
-    ///
-    /// # Errors
-    /// Where the database cannot be reached any more.
     pub async fn ask_all(
         &mut self,
         context: &mut Context<'_>,
         definition: &Definition,
         saga_id: &str,
-    ) -> Result<Vec<Told>> {
+    ) -> Result<Vec<ParticipantAnswer>> {
         let mut told = Vec::with_capacity(definition.probes.len());
         for probe in &definition.probes {
             let answer = self.ask(context, probe, saga_id).await?.answer;
-            told.push(Told { probe: probe.name.clone(), answer });
+            told.push(ParticipantAnswer { probe: probe.name.clone(), answer });
         }
         Ok(told)
     }
 }
 
-/// Asks one participant about one saga.
-///
-/// # Errors
-/// Where the database cannot be reached any more.
-async fn ask(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<Asked> {
+async fn ask(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<Reply> {
     let begun = Instant::now();
     let (answer, details) = match &probe.call.what {
         Callee::Sql(sql) => {
@@ -95,7 +82,7 @@ async fn ask(context: &mut Context<'_>, probe: &Probe, saga_id: &str) -> Result<
             Err(wrong) => (Answer::Unknown(wrong.to_string()), None),
         },
     };
-    Ok(Asked { answer, details, took: begun.elapsed() })
+    Ok(Reply { answer, details, took: begun.elapsed() })
 }
 
 async fn of_command(command: &[String], limit: Duration, context: &Context<'_>) -> (Answer, Option<Value>) {

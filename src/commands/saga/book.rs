@@ -1,4 +1,4 @@
-//! What is wrong with sagas is kept as findings, beside those of the invariants: who has to act sees all of it in one list.
+//! Records problems with sagas as findings, so that operators see them in one list with those of the invariants.
 
 use std::time::Duration;
 
@@ -10,13 +10,12 @@ use crate::domain::invariant::{Invariant, Query, RepairPolicy, Severity, Verdict
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::State;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::findings::Checked;
+use crate::store::record::findings::InvariantCheck;
 use crate::store::record::repairs;
 
-/// Keeps what violates such an invariant; gives what no person has settled. All of it where this role may keep nothing.
+/// Records violations of one of the saga's own invariants, and returns those that nobody has settled.
 ///
-/// # Errors
-/// What the database runs into.
+/// If this role may not record findings, it returns all of them.
 pub async fn keep(
     context: &mut Context<'_>,
     (definition, service): (&Definition, &str),
@@ -40,8 +39,14 @@ pub async fn keep(
         }
     };
     let verdict = if violations.is_empty() { Verdict::Holds } else { Verdict::Violated };
-    let checked =
-        Checked { invariant: &invariant, verdict, violations: &violations, complete: true, at, error: None };
+    let checked = InvariantCheck {
+        invariant: &invariant,
+        verdict,
+        violations: &violations,
+        complete: true,
+        at,
+        error: None,
+    };
     match context.store.record_check(service, &checked).await {
         Ok(recorded) => Ok(unsettled(violations, &recorded)),
         Err(error) if error.status() == ExitStatus::Forbidden => {
@@ -52,10 +57,7 @@ pub async fn keep(
     }
 }
 
-/// Keeps the compensations that failed.
-///
-/// # Errors
-/// What the database runs into.
+/// Records failed compensations as findings.
 pub async fn failed_compensations(
     context: &mut Context<'_>,
     definition: &Definition,

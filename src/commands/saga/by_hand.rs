@@ -1,4 +1,4 @@
-//! Repairs that a person makes: which saga, for which invariant, what is shown before, and what is said afterwards.
+//! Manual repairs: the part that `saga compensate` and `saga complete` share.
 
 use clap::Args;
 use serde_json::Value;
@@ -7,25 +7,24 @@ use uuid::Uuid;
 use super::ask::Questions;
 use super::book;
 use super::repair::{self, By, PAST_DEADLINE, Repaired, Task, hold};
-use super::sources::{self, Found, SagaFlags, SagaIds};
+use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::changes::{self, agree, bulk, report, second_person};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::finding::Finding;
 use crate::domain::saga::Definition;
-use crate::domain::saga::repair::{Key, Known, Repair, Told};
+use crate::domain::saga::repair::{Key, ParticipantAnswer, RecordedRepair, Repair};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeFlags};
 use crate::store::record::repairs::{self, Refusal};
 use crate::store::record::{approvals, findings};
 use crate::store::{Request, Settled};
 
-/// How many questions a second go to the participants.
+/// Probes per second.
 const RATE: u32 = 10;
-/// The invariant where nothing else is known to be wrong with a saga.
+/// The invariant that a repair is recorded under when the saga has no known problem.
 const BY_HAND: &str = "by-hand";
 
-// Arguments of what a person does to one saga.
 #[derive(Args, Clone, Debug)]
 pub struct ByHand {
     /// The saga
@@ -44,20 +43,19 @@ pub struct ByHand {
 }
 
 impl ByHand {
-    /// Repairs the saga, or shows what that would do.
+    /// Repairs the saga, or previews the repair.
     ///
-    /// # Errors
-    /// Conflict (6) where no saga has the id or `--expect` is not 1; usage (2) where several kinds have it; what every change
-    /// may run into.
+    /// Fails with conflict (6) if no saga has the id or `--expect` is not 1, and with usage (2) if several kinds have
+    /// the id.
     pub async fn run(self, context: &mut Context<'_>, repair: Repair) -> Result<ExitStatus> {
         let why = changes::reason(context, &self.change)?;
-        context.console.layout().visible(&report::KIND)?;
+        context.console.layout().shown(&report::KIND)?;
         if self.change.expect.is_some_and(|expected| expected != 1) {
             return Err(Error::conflict(
                 "nothing was changed: one saga matches, and --expect says another number",
             ));
         }
-        let Found { definition, saga } = self.find(context).await?;
+        let SagaWithDefinition { definition, saga } = self.find(context).await?;
         let ids = [saga.saga_id.clone()];
         let environment = context.actor()?.environment;
         let (service, known, invariant, takes_two) = context
@@ -74,8 +72,10 @@ impl ByHand {
             })
             .await?;
         let overdue = definition.judge(&saga, context.now()).is_some_and(|judgement| judgement.late());
-        let invariant =
-            self.invariant.clone().unwrap_or_else(|| which(&definition, &known, repair, &invariant, overdue));
+        let invariant = self
+            .invariant
+            .clone()
+            .unwrap_or_else(|| choose_invariant(&definition, &known, repair, &invariant, overdue));
         let by = By::Person { again: self.again };
         let task = Task { definition: &definition, saga: &saga, invariant: &invariant, repair, by };
         let mut questions = Questions::at(RATE);
@@ -127,7 +127,7 @@ impl ByHand {
         apply(context, &request).await
     }
 
-    async fn find(&self, context: &mut Context<'_>) -> Result<Found> {
+    async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
         let definitions = self.sagas.definitions(context)?;
         let (mut found, ..) = sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
         match found.len() {
@@ -140,11 +140,10 @@ impl ByHand {
     }
 }
 
-/// Does what was planned and approved, where the saga is still the one that was approved.
+/// Carries out an approved repair.
 ///
-/// # Errors
-/// Conflict (6) where it is not, or the participants say something else by now: the approval holds on then; declined (5) where
-/// the approval was used, so that it takes another one.
+/// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then stays valid. Fails
+/// with declined (5) if the approval has been used already.
 pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<ExitStatus> {
     let text = |key: &str| {
         let missing =
@@ -157,8 +156,10 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<ExitS
         .ok_or_else(|| Error::schema(format!("this program does not know the repair '{repair}'")))?;
     let definitions = SagaFlags::from(name).definitions(context)?;
     let (mut found, ..) = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
-    let Some(Found { definition, mut saga }) = found.pop() else { return Err(repair::not_one(saga_id, &[])) };
-    // What was approved is about this version: one that has moved since is not begun.
+    let Some(SagaWithDefinition { definition, mut saga }) = found.pop() else {
+        return Err(repair::not_one(saga_id, &[]));
+    };
+    // The approval covers this version only, so the repair does not start if the saga has changed since.
     saga.version = request.parameters["version"].as_str().map(str::to_owned);
     let by = By::Person { again: request.parameters["again"] == Value::Bool(true) };
     let task = Task { definition: &definition, saga: &saga, invariant, repair, by };
@@ -167,7 +168,7 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<ExitS
     finish(context, &definition, request.action, repaired).await
 }
 
-/// Keeps what failed as a finding, and says what became of the repair.
+/// Records a failed compensation as a finding, and reports the outcome.
 async fn finish(
     context: &mut Context<'_>,
     definition: &Definition,
@@ -183,11 +184,12 @@ async fn finish(
     Ok(status)
 }
 
-/// The invariant of what was done or begun, an open repair before others, or else of what is known to be wrong, so that one
-/// thing is not repaired for two reasons.
-fn which(
+/// Picks the invariant to record the repair under, so that one problem is not repaired twice under two names.
+///
+/// An open repair takes precedence, then an earlier one, then a known problem.
+fn choose_invariant(
     definition: &Definition,
-    known: &[Known],
+    known: &[RecordedRepair],
     repair: Repair,
     findings: &[String],
     overdue: bool,
@@ -202,12 +204,12 @@ fn which(
     }
 }
 
-/// What would be done, by what is known before anything is touched.
+/// Predicts the outcome without changing anything.
 async fn plan(
     context: &mut Context<'_>,
     task: &Task<'_>,
     service: &str,
-    known: &[Known],
+    known: &[RecordedRepair],
     questions: &mut Questions,
 ) -> Result<Outcome> {
     let key: Key = task.key(service.to_owned());
@@ -237,7 +239,7 @@ async fn plan(
     })
 }
 
-fn effect(task: &Task<'_>, pending: usize, told: &[Told]) -> String {
+fn effect(task: &Task<'_>, pending: usize, told: &[ParticipantAnswer]) -> String {
     let answers: Vec<String> = told.iter().map(|told| format!("{} {}", told.probe, told.answer)).collect();
     let held = match pending {
         0 => String::new(),
@@ -248,7 +250,7 @@ fn effect(task: &Task<'_>, pending: usize, told: &[Told]) -> String {
     format!("{repair} {saga} for {invariant}; now {}{held}", answers.join(", "))
 }
 
-/// A preview of what would be done is as good as done.
+/// For the exit code of a preview, a repair that would run counts as done.
 fn preview_result(outcome: &Outcome) -> ItemResult {
     if outcome.result == ItemResult::Pending { ItemResult::Done } else { outcome.result }
 }

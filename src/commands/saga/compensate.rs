@@ -1,4 +1,4 @@
-//! `whizbang saga compensate`: undoes what a saga did, because a person says so.
+//! `whizbang saga compensate`: undoes a saga's effects at an operator's request.
 
 use clap::Args;
 
@@ -14,10 +14,6 @@ pub struct Compensate {
 }
 
 impl Compensate {
-    /// Compensates the saga.
-    ///
-    /// # Errors
-    /// Conflict (6) where no saga has the id; what every change may run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.by_hand.run(context, Repair::Compensate).await
     }

@@ -1,4 +1,4 @@
-//! `whizbang saga complete`: brings a saga to its good end where every effect is proved. It takes a second person.
+//! `whizbang saga complete`: marks a saga as completed once every effect is proved. A second person must approve.
 
 use clap::Args;
 
@@ -14,11 +14,7 @@ pub struct Complete {
 }
 
 impl Complete {
-    /// Plans it, for a second person to approve; `operation apply` does it then.
-    ///
-    /// # Errors
-    /// Declined (5) until it is approved; conflict (6) where no saga has the id, or its effects are not proved; what every
-    /// change may run into.
+    /// Plans the repair and exits with declined (5). After approval, `operation apply` carries it out.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.by_hand.run(context, Repair::Complete).await
     }

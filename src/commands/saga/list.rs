@@ -1,17 +1,17 @@
-//! `whizbang saga list`: sagas, newest first, each with where it stands.
+//! `whizbang saga list`: sagas and their standing, newest first.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
-use super::pages::{Firsts, Place};
+use super::pages::{PageCollector, Place};
 use super::sources::{self, SagaFlags};
 use crate::commands::listing::PageFlags;
 use crate::context::Context;
 use crate::domain::saga::{Definition, Saga, Standing};
 use crate::error::{ExitStatus, Result};
 use crate::flags::moment::bound;
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::view::{Cell, Column, Field, Kind, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct List {
@@ -35,14 +35,9 @@ pub struct List {
 }
 
 impl List {
-    /// Lists sagas.
-    ///
-    /// # Errors
-    /// Usage for a kind of saga that is not known or a cursor of another list; configuration (78) where there is no
-    /// kind of saga; what the queries run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context)?;
-        let mut firsts = Firsts::new(&self.page, "newest")?;
+        let mut collector = PageCollector::new(&self.page, "newest")?;
         let (since, until) = (bound("--since", self.since.clone())?, bound("--until", self.until.clone())?);
         let (mut matched, mut odd, mut undated) = (0_u64, 0_u64, 0_u64);
         let by_time = since.is_some() || until.is_some();
@@ -59,13 +54,13 @@ impl List {
             if is_recent && is_old && self.passes(&saga, standing) {
                 matched += 1;
                 odd += u64::from(!saga.odd.is_empty());
-                firsts.take(place(definition, &saga), (saga, standing));
+                let place = place(definition, &saga);
+                collector.take(place, SagaRow { kind: definition.name.clone(), saga, standing, details: () });
             }
         })
         .await?;
         let summary = Summary::from_iter([("matched".to_owned(), json!(matched))]);
-        let count = firsts
-            .print(context, &KIND, &summary, |place, (saga, standing)| cells(&place.saga, saga, standing))?;
+        let count = collector.print(context, &KIND, &summary)?;
         sources::note_odd(context, odd);
         if undated > 0 {
             context
@@ -82,7 +77,7 @@ impl List {
     }
 }
 
-/// Newest first; those of which it is not known when they began come last.
+/// Sorts newest first. Sagas without a start time come last.
 fn place(definition: &Definition, saga: &Saga) -> Place {
     Place {
         order: "newest".to_owned(),
@@ -92,51 +87,50 @@ fn place(definition: &Definition, saga: &Saga) -> Place {
     }
 }
 
-/// The cells of [`COLUMNS`].
-pub(super) fn cells(name: &str, saga: Saga, standing: Standing) -> Vec<Cell> {
-    let odd = if saga.odd.is_empty() { Cell::None } else { saga.odd.into() };
-    vec![
-        name.into(),
-        saga.saga_id.into(),
-        saga.state.into(),
-        standing.name().into(),
-        saga.progress.into(),
-        saga.started_at.into(),
-        saga.updated_at.into(),
-        saga.deadline.into(),
-        saga.amount.map(|amount| amount.to_string()).into(),
-        saga.currency.into(),
-        saga.version.into(),
-        odd,
+/// A saga in a report. `details` holds what a command shows beyond the common [`columns`].
+pub struct SagaRow<T> {
+    pub kind: String,
+    pub saga: Saga,
+    pub standing: Standing,
+    pub details: T,
+}
+
+pub(super) fn odd_cell(saga: &Saga) -> Cell {
+    if saga.odd.is_empty() { Cell::None } else { saga.odd.clone().into() }
+}
+
+/// The columns that `saga list` and `saga show` share.
+pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
+    [
+        Column::new("saga", "the kind of saga: NAME of [saga.NAME] in the configuration")
+            .shows(|row| row.kind.clone().into()),
+        Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
+        Column::new("state", "its state, in the service's words").shows(|row| row.saga.state.clone().into()),
+        Column::new(
+            "standing",
+            "what the configuration derives from the state: running, compensating, compensation-failed, succeeded, failed, ended (whether well is not known), unknown",
+        )
+        .spare().shows(|row| row.standing.name().into()),
+        Column::new("progress", "how far it has come, as the query says").spare()
+            .shows(|row| row.saga.progress.clone().into()),
+        Column::new("started_at", "when it began").spare_last().shows(|row| row.saga.started_at.into()),
+        Column::new("updated_at", "when it last changed").spare().shows(|row| row.saga.updated_at.into()),
+        Column::new("deadline", "when it has to end").ahead().spare().shows(|row| row.saga.deadline.into()),
+        Column::new("amount", "money at risk until it ends; an exact decimal as text").right().spare_last()
+            .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
+        Column::new("currency", "the currency of the amount").spare()
+            .shows(|row| row.saga.currency.clone().into()),
+        Column::new("version", "the version that its next writer has to know").wide()
+            .shows(|row| row.saga.version.clone().into()),
+        Column::new("odd", "values of its row that cannot be read").shows(|row| odd_cell(&row.saga)),
     ]
 }
 
-/// What every list of sagas shows of one.
-pub(super) const COLUMNS: [Column; 12] = [
-    Column::new("saga", "the kind of saga: NAME of [saga.NAME] in the configuration"),
-    Column::new("saga_id", "the id of the saga").whole(),
-    Column::new("state", "its state, in the service's words"),
-    Column::new(
-        "standing",
-        "what the configuration derives from the state: running, compensating, compensation-failed, succeeded, failed, ended (whether well is not known), unknown",
-    )
-    .spare(),
-    Column::new("progress", "how far it has come, as the query says").spare(),
-    Column::new("started_at", "when it began").spare_last(),
-    Column::new("updated_at", "when it last changed").spare(),
-    Column::new("deadline", "when it has to end").ahead().spare(),
-    Column::new("amount", "money at risk until it ends; an exact decimal as text").right().spare_last(),
-    Column::new("currency", "the currency of the amount").spare(),
-    Column::new("version", "the version that its next writer has to know").wide(),
-    Column::new("odd", "values of its row that cannot be read"),
-];
-
-/// The report of `saga list`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<SagaRow<()>> = Kind {
     name: "sagas",
     version: 1,
     doc: "One saga, as the configured query returns it; what the query does not return is null",
-    columns: &COLUMNS,
+    columns: &columns(),
     id: "saga_id",
     shape: Shape::List,
     summary: &[("matched", "how many sagas match, shown or not")],

@@ -1,4 +1,4 @@
-//! `whizbang saga ..`: sagas, as the configuration says where they are and what their states mean.
+//! `whizbang saga ..`. The configuration defines where sagas are stored and what their states mean.
 
 pub mod ask;
 pub mod book;
@@ -41,10 +41,6 @@ pub enum Command {
 }
 
 impl Command {
-    /// Runs the command.
-    ///
-    /// # Errors
-    /// Whatever the command runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::Compensate(compensate) => compensate.run(context).await,

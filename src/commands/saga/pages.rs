@@ -1,22 +1,21 @@
-//! Pages of sagas. They come from queries that know no order of ours, so that all of them pass by and the first are kept.
+//! Paging for sagas. The configured queries return them in any order, so we scan all and keep the first page.
 
 use crate::commands::listing::PageFlags;
 use crate::context::Context;
 use crate::domain::printed::{command, quote};
 use crate::domain::tools::cursor::{Cursor, Position};
 use crate::error::{Error, Result};
-use crate::view::{Cell, Kind, Page, Summary};
+use crate::view::{Kind, Page, Summary};
 
-/// The place of a saga in an order.
+/// The sort key of a saga.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Place {
-    /// Which order it is of.
+    /// The name of the sort order.
     pub order: String,
-    /// What the order is by; smaller comes first.
+    /// Smaller ranks come first.
     pub rank: i64,
-    /// Its kind.
+    /// The kind of saga.
     pub saga: String,
-    /// Its id.
     pub saga_id: String,
 }
 
@@ -32,18 +31,15 @@ impl Position for Place {
     }
 }
 
-/// The first rows of an order behind a place, kept while all of them pass by: never more than twice a page.
-pub struct Firsts<R> {
+/// Collects the first rows after a cursor from an unordered stream. It holds at most two pages or 1,000 rows.
+pub struct PageCollector<R> {
     after: Option<Place>,
     limit: u64,
     rows: Vec<(Place, R)>,
 }
 
-impl<R> Firsts<R> {
-    /// None so far. `order`: the one that the cursor has to be of.
-    ///
-    /// # Errors
-    /// Usage for a cursor of another list.
+impl<R> PageCollector<R> {
+    /// Fails if the cursor belongs to an order other than `order`.
     pub fn new(flags: &PageFlags, order: &str) -> Result<Self> {
         let foreign =
             |message: String| Error::usage(message).hint("give the cursor that this same list printed");
@@ -55,7 +51,6 @@ impl<R> Firsts<R> {
         Ok(Self { after, limit: flags.limit, rows: Vec::new() })
     }
 
-    /// Keeps a row where it is among the first.
     pub fn take(&mut self, place: Place, row: R) {
         if self.after.as_ref().is_some_and(|after| place <= *after) {
             return;
@@ -66,7 +61,7 @@ impl<R> Firsts<R> {
         }
     }
 
-    /// One more than is shown, which tells whether there are more.
+    /// One row more than the page, to tell whether more follow.
     fn wanted(&self) -> usize {
         usize::try_from(self.limit).unwrap_or(usize::MAX).saturating_add(1)
     }
@@ -76,25 +71,16 @@ impl<R> Firsts<R> {
         self.rows.truncate(self.wanted());
     }
 
-    /// Prints them; gives how many they are.
-    ///
-    /// # Errors
-    /// Usage when `--columns` names an unknown one; output (74).
-    pub fn print(
-        mut self,
-        context: &mut Context<'_>,
-        kind: &'static Kind,
-        summary: &Summary,
-        cells: impl Fn(&Place, R) -> Vec<Cell>,
-    ) -> Result<u64> {
+    /// Prints the page and returns its number of rows.
+    pub fn print(mut self, context: &mut Context<'_>, kind: &Kind<R>, summary: &Summary) -> Result<u64> {
         self.cut();
         let more = self.rows.len() == self.wanted();
         self.rows.truncate(self.wanted() - 1);
         let next = self.rows.last().filter(|_| more).map(|(place, _)| Cursor::encode(place, "").to_string());
         let page = Page { limit: self.limit, count: self.rows.len() as u64, next };
         let first = self.rows.first().map(|(place, _)| command!("saga show {}", quote(&place.saga_id)));
-        let cells = self.rows.into_iter().map(|(place, row)| cells(&place, row)).collect();
-        context.console.emit(kind, cells, Some(&page), summary)?;
+        let rows: Vec<R> = self.rows.into_iter().map(|(_, row)| row).collect();
+        context.console.emit(kind, &rows, Some(&page), summary)?;
         if let Some(cursor) = &page.next {
             context.console.note(&format!("more follow: --after '{cursor}'"));
         }

@@ -1,7 +1,6 @@
-//! Runs a command of the configuration: a program with its arguments and no shell, for so long and no longer, with all
-//! that it started ended with it.
+//! Runs a configured command without a shell and with a time limit. Any processes that it starts end with it.
 //!
-//! Knows processes. What the outcome means is for others.
+//! The caller interprets the outcome.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -12,52 +11,48 @@ use tokio::process::Command;
 use crate::domain::tools::text::{escape_terminal, first_line};
 use crate::settings::Env;
 
-/// More than an answer needs.
 const LONGEST_OUTPUT: u64 = 64 * 1024;
-/// What is kept of a complaint.
+/// Bytes of standard error to keep.
 const LONGEST_COMPLAINT: u64 = 2_000;
 
-/// How a command ended, whatever it printed.
+/// How a command ended, regardless of its output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum How {
-    /// It never began.
-    NotBegun,
-    /// With exit code 0.
-    Well,
-    /// With another exit code.
-    Badly,
-    /// It was stopped, and nobody knows how far it came.
-    CutOff,
+pub enum Termination {
+    NotStarted,
+    Succeeded,
+    /// It exited with a code other than 0.
+    Failed,
+    /// It was killed, so nobody knows how far it got.
+    Killed,
 }
 
-/// What came of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Ended {
-    /// How it ended.
-    pub how: How,
-    /// Standard output where it ended well and that can be read; else what went wrong, a fragment.
+pub struct CommandResult {
+    pub termination: Termination,
+    /// Standard output if the command succeeded and the output is readable, otherwise a phrase that says what went
+    /// wrong.
     pub output: Result<String, String>,
     /// The beginning of standard error.
     pub complaint: String,
 }
 
-/// Runs a command with the environment of this run and an empty standard input. Given up, it is ended too.
-pub async fn run(command: &[String], limit: Duration, env: &Env) -> Ended {
+/// Runs a command with our environment and an empty standard input. Dropping the future kills it.
+pub async fn run(command: &[String], limit: Duration, env: &Env) -> CommandResult {
     match tokio::time::timeout(limit, attempt(command, env)).await {
         Ok(ended) => ended,
         Err(_) => {
             let why = format!("it did not end within {}", humantime::format_duration(limit));
-            Ended::wrong(How::CutOff, why)
+            CommandResult::failure(Termination::Killed, why)
         }
     }
 }
 
-impl Ended {
-    fn wrong(how: How, why: impl Into<String>) -> Self {
-        Self { how, output: Err(why.into()), complaint: String::new() }
+impl CommandResult {
+    fn failure(termination: Termination, why: impl Into<String>) -> Self {
+        Self { termination, output: Err(why.into()), complaint: String::new() }
     }
 
-    /// What went wrong, with what it complained of.
+    /// Describes the failure, including the first line of standard error.
     pub fn why(&self) -> Option<String> {
         let why = self.output.as_ref().err()?;
         let complaint = escape_terminal(first_line(&self.complaint));
@@ -65,34 +60,37 @@ impl Ended {
     }
 }
 
-async fn attempt(command: &[String], env: &Env) -> Ended {
+async fn attempt(command: &[String], env: &Env) -> CommandResult {
     let Some((program, arguments)) = command.split_first() else {
-        return Ended::wrong(How::NotBegun, "it names no program");
+        return CommandResult::failure(Termination::NotStarted, "it names no program");
     };
     let mut process = Command::new(program);
     process.args(arguments).env_clear().envs(env.variables());
     process.stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    // A group of its own, so that what it started ends with it.
+    // A separate process group lets us kill its children too.
     process.process_group(0).kill_on_drop(true);
     let mut child = match process.spawn() {
         Ok(child) => child,
         Err(error) => {
-            return Ended::wrong(How::NotBegun, format!("'{program}' cannot be started: {error}"));
+            return CommandResult::failure(
+                Termination::NotStarted,
+                format!("'{program}' cannot be started: {error}"),
+            );
         }
     };
-    let group = Group(child.id());
+    let group = ProcessGroup(child.id());
     let (output, complaint) = (child.stdout.take(), child.stderr.take());
-    // Until both are closed, for what it leaves behind may still answer.
+    // Read until both pipes close, because a background child may still write the answer.
     let (output, complaint, status) = tokio::join!(
         beginning(output, LONGEST_OUTPUT),
         beginning(complaint, LONGEST_COMPLAINT),
         child.wait()
     );
     drop(group);
-    let how = match status.as_ref().ok().and_then(|status| status.code()) {
-        Some(0) => How::Well,
-        Some(_) => How::Badly,
-        None => How::CutOff,
+    let termination = match status.as_ref().ok().and_then(|status| status.code()) {
+        Some(0) => Termination::Succeeded,
+        Some(_) => Termination::Failed,
+        None => Termination::Killed,
     };
     let output = match status {
         Err(error) => Err(format!("it cannot be waited for: {error}")),
@@ -100,30 +98,34 @@ async fn attempt(command: &[String], env: &Env) -> Ended {
         Ok(_) if output.more => Err(format!("it printed more than {LONGEST_OUTPUT} bytes")),
         Ok(_) => String::from_utf8(output.bytes).map_err(|_| "what it printed is not UTF-8".to_owned()),
     };
-    Ended { how, output, complaint: String::from_utf8_lossy(&complaint.bytes).trim().to_owned() }
+    CommandResult {
+        termination,
+        output,
+        complaint: String::from_utf8_lossy(&complaint.bytes).trim().to_owned(),
+    }
 }
 
 #[derive(Default)]
-struct Beginning {
+struct CapturedOutput {
     bytes: Vec<u8>,
     more: bool,
 }
 
-/// The first bytes; the rest is read and left, so that the program is never held up by a full pipe.
-async fn beginning(pipe: Option<impl AsyncRead + Unpin>, most: u64) -> Beginning {
-    let mut beginning = Beginning::default();
+/// Reads the first bytes and discards the rest, so that a full pipe never blocks the program.
+async fn beginning(pipe: Option<impl AsyncRead + Unpin>, most: u64) -> CapturedOutput {
+    let mut beginning = CapturedOutput::default();
     if let Some(mut pipe) = pipe {
-        // What was read before an error still says more than nothing.
+        // After a read error, partial output is better than none.
         let _ = (&mut pipe).take(most).read_to_end(&mut beginning.bytes).await;
         beginning.more = tokio::io::copy(&mut pipe, &mut tokio::io::sink()).await.is_ok_and(|rest| rest > 0);
     }
     beginning
 }
 
-/// The processes of a command, which end with it.
-struct Group(Option<u32>);
+/// Kills a command's process group when dropped.
+struct ProcessGroup(Option<u32>);
 
-impl Drop for Group {
+impl Drop for ProcessGroup {
     fn drop(&mut self) {
         if let Some(id) = self.0.and_then(|id| i32::try_from(id).ok()) {
             // They may have ended by themselves.
@@ -139,7 +141,7 @@ mod tests {
 
     use super::*;
 
-    fn ended(script: &str, limit: Duration) -> Ended {
+    fn ended(script: &str, limit: Duration) -> CommandResult {
         let env = Env::empty().with("PATH", std::env::var_os("PATH").unwrap()).with("WHO", "ann");
         let command = ["sh", "-c", script].map(str::to_owned);
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
@@ -149,22 +151,22 @@ mod tests {
     const LONG: Duration = Duration::from_secs(30);
 
     #[test]
-    fn the_output_is_that_of_a_command_that_ended_well() {
+    fn only_a_successful_command_has_output() {
         assert_eq!(ended("cat; printf %s \"$WHO\"", LONG).output.as_deref(), Ok("ann"));
         let failed = ended("echo no >&2; echo '{}'; exit 3", LONG);
         assert_eq!(failed.output.unwrap_err(), "it failed (exit status: 3)");
         assert_eq!(failed.complaint, "no");
         let killed = ended("kill -9 $$", LONG);
-        assert_eq!(killed.how, How::CutOff);
+        assert_eq!(killed.termination, Termination::Killed);
         assert!(killed.output.unwrap_err().contains("signal: 9"));
-        // What it did is done, though nobody can read what it says of it.
+        // The command succeeded, even though its output is too long to use.
         let talkative = ended("head -c 70000 /dev/zero", LONG);
-        assert_eq!(talkative.how, How::Well);
+        assert_eq!(talkative.termination, Termination::Succeeded);
         assert!(talkative.output.unwrap_err().contains("more than"));
     }
 
     #[test]
-    fn what_hangs_is_ended_with_all_that_it_started() {
+    fn a_hung_command_is_killed_with_its_children() {
         let begun = Instant::now();
         let folder = tempfile::tempdir().unwrap();
         let mark = folder.path().join("went-on");
@@ -178,11 +180,11 @@ mod tests {
     }
 
     #[test]
-    fn a_program_that_is_not_there_is_told() {
+    fn a_missing_program_is_reported() {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
         let command = ["/nonexistent/probe".to_owned()];
         let ended = runtime.block_on(run(&command, LONG, &Env::empty()));
-        assert_eq!(ended.how, How::NotBegun);
+        assert_eq!(ended.termination, Termination::NotStarted);
         assert!(ended.output.unwrap_err().starts_with("'/nonexistent/probe' cannot be started"));
     }
 }

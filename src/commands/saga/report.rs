@@ -1,6 +1,7 @@
-//! `whizbang saga report`: how sagas do, kind by kind and over time.
+//! `whizbang saga report`: statistics about sagas, by kind and over time.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use clap::{Args, ValueEnum};
 
@@ -13,7 +14,7 @@ use crate::domain::saga::report::{Money, Period, Tally};
 use crate::domain::saga::{Saga, Standing};
 use crate::domain::tools::instant::Instant;
 use crate::error::{ExitStatus, Result};
-use crate::view::{Cell, Column, Kind, Rows, Shape, Summary};
+use crate::view::{Cell, Column, Field, Kind, Rows, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {
@@ -49,20 +50,15 @@ impl By {
 }
 
 #[derive(Default)]
-struct Figures {
+struct Tallies {
     all: Tally,
     periods: BTreeMap<Option<Instant>, Tally>,
 }
 
 impl Report {
-    /// Reports on sagas.
-    ///
-    /// # Errors
-    /// Usage for a kind of saga that is not known; configuration (78) where there is no kind of saga; what the queries
-    /// run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context)?;
-        let mut figures: BTreeMap<String, Figures> = BTreeMap::new();
+        let mut figures: BTreeMap<String, Tallies> = BTreeMap::new();
         let since = bound("--since", self.since)?;
         let status = sources::each(context, &definitions, |definition, saga, now| {
             let figures = figures.entry(definition.name.clone()).or_default();
@@ -77,79 +73,63 @@ impl Report {
             figures.all.add(definition, &saga, now);
         })
         .await?;
-        let by = self.by.is_some();
-        let rows = figures.into_iter().map(|(name, figures)| cells(&name, figures, by)).collect();
-        let shown = context.emit(&KIND, rows, &Summary::new())?;
+        let row = |(kind, tallies): (String, Tallies)| {
+            let periods =
+                tallies.periods.into_iter().map(|(from, tally)| PeriodRow { from, figures: tally.into() });
+            KindRow { kind, figures: tallies.all.into(), periods: self.by.map(|_| periods.collect()) }
+        };
+        let rows: Vec<_> = figures.into_iter().map(row).collect();
+        let shown = context.emit(&KIND, &rows, &Summary::new())?;
         Ok(if status == ExitStatus::Ok { shown } else { status })
     }
 }
 
-/// What is at its end counts where it came to it since then, or where it is not known when; what is not, always: the
-/// oldest of those matter most.
+/// Leaves out only sagas that are known to have ended before `since`.
+///
+/// Unfinished sagas always count, because the oldest of them matter most.
 fn counts(saga: &Saga, standing: Standing, since: Option<Instant>) -> bool {
     let ended_before = since.zip(saga.updated_at).is_some_and(|(since, ended_at)| ended_at < since);
     standing.terminal() != Some(true) || !ended_before
 }
 
-fn cells(name: &str, mut figures: Figures, by: bool) -> Vec<Cell> {
-    let mut cells: Vec<Cell> = vec![name.into()];
-    cells.extend(of_tally(&mut figures.all));
-    cells.push(Cell::Rows(Rows {
-        columns: &AT_RISK,
-        rows: figures
-            .all
-            .at_risk
-            .iter()
-            .map(|(currency, money)| money_cells(currency.clone(), money))
-            .collect(),
-    }));
-    let periods = figures.periods.into_iter().map(|(from, mut tally)| {
-        let mut cells: Vec<Cell> = vec![from.into()];
-        cells.extend(of_tally(&mut tally));
-        cells.push(
-            tally
-                .at_risk
-                .iter()
-                .map(|(currency, money)| sum(currency.as_deref(), money))
-                .collect::<Vec<_>>()
-                .into(),
-        );
-        cells
-    });
-    // Without --by nothing was asked of time, which is not the same as nothing in it.
-    cells.push(if by { Cell::Rows(Rows { columns: &PERIODS, rows: periods.collect() }) } else { Cell::None });
-    cells
+pub struct KindRow {
+    kind: String,
+    figures: Figures,
+    /// `None` without `--by`, which is not the same as having no periods.
+    periods: Option<Vec<PeriodRow>>,
 }
 
-/// The cells of [`FIGURES`].
-fn of_tally(tally: &mut Tally) -> Vec<Cell> {
-    let share = tally.success().map_or(Cell::None, |(good, all)| Cell::Share(ratio(good, all)));
-    let ended: i64 = Standing::ALL
-        .into_iter()
-        .filter(|standing| standing.terminal() == Some(true))
-        .map(|standing| tally.count(standing))
-        .sum();
-    vec![
-        tally.total().into(),
-        tally.count(Standing::Running).into(),
-        tally.count(Standing::Compensating).into(),
-        tally.count(Standing::CompensationFailed).into(),
-        ended.into(),
-        tally.count(Standing::Succeeded).into(),
-        tally.count(Standing::Failed).into(),
-        share,
-        tally.percentile(50).into(),
-        tally.percentile(95).into(),
-        tally.late.into(),
-        tally.late_unknown.into(),
-        tally.untimed.into(),
-        tally.count(Standing::Unknown).into(),
-    ]
+struct PeriodRow {
+    from: Option<Instant>,
+    figures: Figures,
 }
 
-fn money_cells(currency: Option<String>, money: &Money) -> Vec<Cell> {
-    let amount = money.amount.filter(|_| money.sagas > 0).map(|amount| amount.to_string());
-    vec![currency.into(), amount.into(), money.sagas.into(), money.unknown.into()]
+/// A finished tally with its percentiles.
+struct Figures {
+    tally: Tally,
+    median: Option<Duration>,
+    p95: Option<Duration>,
+}
+
+impl From<Tally> for Figures {
+    fn from(mut tally: Tally) -> Self {
+        Self { median: tally.percentile(50), p95: tally.percentile(95), tally }
+    }
+}
+
+impl Figures {
+    fn ended(&self) -> i64 {
+        let ended = Standing::ALL.into_iter().filter(|standing| standing.terminal() == Some(true));
+        ended.map(|standing| self.tally.count(standing)).sum()
+    }
+
+    fn success_rate(&self) -> Option<f64> {
+        self.tally.success().map(|(good, all)| ratio(good, all))
+    }
+
+    fn sums_at_risk(&self) -> Vec<String> {
+        self.tally.at_risk.iter().map(|(currency, money)| sum(currency.as_deref(), money)).collect()
+    }
 }
 
 fn sum(currency: Option<&str>, money: &Money) -> String {
@@ -160,54 +140,75 @@ fn sum(currency: Option<&str>, money: &Money) -> String {
     }
 }
 
+/// The columns that kinds and periods share, placed between their own first and last ones.
 macro_rules! figures {
     ($first:expr, $($last:expr),+ $(,)?) => {
         [
             $first,
-            Column::new("sagas", "how many there are").right(),
-            Column::new("running", "sagas that are running").right(),
-            Column::new("compensating", "sagas that are being undone").right().spare(),
-            Column::new("compensation_failed", "sagas whose undoing failed").right().spare_last(),
-            Column::new("ended", "sagas that have ended").right().spare(),
-            Column::new("succeeded", "of the ended ones: with success").right().spare_last(),
-            Column::new("failed", "of the ended ones: without success").right().spare_last(),
+            Column::new("sagas", "how many there are").right().shows(|row| row.figures.tally.total().into()),
+            Column::new("running", "sagas that are running").right()
+                .shows(|row| row.figures.tally.count(Standing::Running).into()),
+            Column::new("compensating", "sagas that are being undone").right().spare()
+                .shows(|row| row.figures.tally.count(Standing::Compensating).into()),
+            Column::new("compensation_failed", "sagas whose undoing failed").right().spare_last()
+                .shows(|row| row.figures.tally.count(Standing::CompensationFailed).into()),
+            Column::new("ended", "sagas that have ended").right().spare()
+                .shows(|row| row.figures.ended().into()),
+            Column::new("succeeded", "of the ended ones: with success").right().spare_last()
+                .shows(|row| row.figures.tally.count(Standing::Succeeded).into()),
+            Column::new("failed", "of the ended ones: without success").right().spare_last()
+                .shows(|row| row.figures.tally.count(Standing::Failed).into()),
             Column::new(
                 "success_rate",
                 "the share of ended sagas with success, between 0 and 1; null when none has ended, or when some are not known",
             )
-            .right(),
-            Column::new("median_time", "half of the ended sagas took this long or less, from start to end (updated_at)").right(),
-            Column::new("p95_time", "the same for 95 of 100").right(),
-            Column::new("past_sla", "sagas that are stuck past their deadline or SLA; a late one that still makes progress is not counted").right(),
-            Column::new("past_sla_unknown", "sagas that have not ended, and of which it is not known whether they are late").right().spare(),
-            Column::new("untimed", "ended sagas of which it is not known how long they took").right().spare(),
-            Column::new("unknown", "sagas of which it is not known whether they have ended").right().spare(),
+            .right().shows(|row| row.figures.success_rate().map(Cell::Share).into()),
+            Column::new("median_time", "half of the ended sagas took this long or less, from start to end (updated_at)").right()
+                .shows(|row| row.figures.median.into()),
+            Column::new("p95_time", "the same for 95 of 100").right().shows(|row| row.figures.p95.into()),
+            Column::new("past_sla", "sagas that are stuck past their deadline or SLA; a late one that still makes progress is not counted").right()
+                .shows(|row| row.figures.tally.late.into()),
+            Column::new("past_sla_unknown", "sagas that have not ended, and of which it is not known whether they are late").right().spare()
+                .shows(|row| row.figures.tally.late_unknown.into()),
+            Column::new("untimed", "ended sagas of which it is not known how long they took").right().spare()
+                .shows(|row| row.figures.tally.untimed.into()),
+            Column::new("unknown", "sagas of which it is not known whether they have ended").right().spare()
+                .shows(|row| row.figures.tally.count(Standing::Unknown).into()),
             $($last),+
         ]
     };
 }
 
-const AT_RISK: [Column; 4] = [
-    Column::new("currency", "the currency; null where the row names none"),
-    Column::new("amount", "the sum over the sagas of this currency, an exact decimal as text; null where none is known or it has more than 38 digits").right(),
-    Column::new("sagas", "sagas whose amount is in the sum").right(),
-    Column::new("unknown", "sagas whose amount is not known, and not in the sum").right(),
+const AT_RISK: &[Field<(Option<String>, Money)>] = &[
+    Column::new("currency", "the currency; null where the row names none")
+        .shows(|(currency, _)| currency.clone().into()),
+    Column::new("amount", "the sum over the sagas of this currency, an exact decimal as text; null where none is known or it has more than 38 digits").right()
+        .shows(|(_, money)| money.amount.filter(|_| money.sagas > 0).map(|amount| amount.to_string()).into()),
+    Column::new("sagas", "sagas whose amount is in the sum").right().shows(|(_, money)| money.sagas.into()),
+    Column::new("unknown", "sagas whose amount is not known, and not in the sum").right()
+        .shows(|(_, money)| money.unknown.into()),
 ];
 
-const PERIODS: [Column; 16] = figures!(
-    Column::new("from", "the begin of the period in which the sagas began; null: not known"),
-    Column::new("at_risk", "money of the sagas that have not ended, a sum for each currency"),
+const PERIODS: &[Field<PeriodRow>] = &figures!(
+    Column::new("from", "the begin of the period in which the sagas began; null: not known")
+        .shows(|row| row.from.into()),
+    Column::new("at_risk", "money of the sagas that have not ended, a sum for each currency")
+        .shows(|row| row.figures.sums_at_risk().into()),
 );
 
-/// The report of `saga report`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<KindRow> = Kind {
     name: "saga-report",
     version: 1,
     doc: "Figures about the sagas of one kind",
     columns: &figures!(
-        Column::new("saga", "the kind of saga: NAME of [saga.NAME]"),
-        Column::nested("at_risk", "money of the sagas that have not ended, by currency", &AT_RISK),
-        Column::nested("periods", "the same over time, with --by", &PERIODS),
+        Column::new("saga", "the kind of saga: NAME of [saga.NAME]").shows(|row| row.kind.clone().into()),
+        Column::nested("at_risk", "money of the sagas that have not ended, by currency", &AT_RISK)
+            .shows(|row| Rows::of(AT_RISK, row.figures.tally.at_risk.clone()).into()),
+        Column::nested("periods", "the same over time, with --by", &PERIODS).shows(|row| row
+            .periods
+            .as_ref()
+            .map(|periods| Rows::of(PERIODS, periods))
+            .into()),
     ),
     id: "saga",
     shape: Shape::Record,

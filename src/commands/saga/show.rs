@@ -1,9 +1,10 @@
-//! `whizbang saga show`: a saga with its steps, its messages, and all that happened to it on one timeline.
+//! `whizbang saga show`: a saga with its steps and a timeline of its history.
 
 use clap::Args;
 
-use super::sources::{self, Found, SagaFlags, SagaIds};
-use super::{list, timeline};
+use super::list::{self, SagaRow};
+use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
+use super::timeline;
 use crate::context::Context;
 use crate::domain::printed::{Command, command, quote};
 use crate::domain::saga::Standing;
@@ -13,7 +14,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
 use crate::store::record::{findings, repairs};
 use crate::store::service::{sagas, streams};
-use crate::view::{Cell, Column, Kind, Rows, Shape, Summary};
+use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
@@ -24,11 +25,6 @@ pub struct Show {
 }
 
 impl Show {
-    /// Shows each saga.
-    ///
-    /// # Errors
-    /// Usage for a kind of saga that is not known; configuration (78) where there is no kind of saga; what the queries
-    /// run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context)?;
         let (found, unknown, mut status) = sources::find(context, &definitions, &self.ids).await?;
@@ -38,14 +34,14 @@ impl Show {
             _ => None,
         };
         for saga in found {
-            let (cells, complete) = look(context, saga, &mut notes).await?;
-            rows.push(cells);
+            let (row, complete) = load(context, saga, &mut notes).await?;
+            rows.push(row);
             if !complete {
                 status = ExitStatus::Partial;
             }
         }
         let any_known = !rows.is_empty();
-        let shown = context.emit(&KIND, rows, &Summary::new())?;
+        let shown = context.emit(&KIND, &rows, &Summary::new())?;
         notes.iter().for_each(|note| context.console.note(note));
         if let Some((what, next)) = next {
             context.next_step(what, &next);
@@ -56,8 +52,10 @@ impl Show {
     }
 }
 
-/// What helps a saga that has not ended: its participants know what is done, and what failed to be undone can be undone again.
-fn next_step(Found { definition, saga }: &Found) -> Option<(&'static str, Command)> {
+/// Suggests a command for an unfinished saga: retry a failed compensation, or ask the participants.
+fn next_step(
+    SagaWithDefinition { definition, saga }: &SagaWithDefinition,
+) -> Option<(&'static str, Command)> {
     let id = quote(&saga.saga_id);
     match definition.standing(saga) {
         Standing::CompensationFailed if definition.compensate.is_some() => {
@@ -70,17 +68,17 @@ fn next_step(Found { definition, saga }: &Found) -> Option<(&'static str, Comman
     }
 }
 
-/// The cells of one saga, and whether all that the configuration tells of it could be read.
-async fn look(
+/// Loads the details of one saga. The flag is false if the query for its steps failed.
+async fn load(
     context: &mut Context<'_>,
-    Found { definition, saga }: Found,
+    SagaWithDefinition { definition, saga }: SagaWithDefinition,
     notes: &mut Vec<String>,
-) -> Result<(Vec<Cell>, bool)> {
+) -> Result<(SagaRow<Details>, bool)> {
     let mut complete = true;
     let steps = context.store.read(async |tx| sagas::steps(tx, &definition, &saga.saga_id).await).await;
     let steps = match steps {
         Ok(steps) => steps,
-        Err(error) if sources::is_of_query(&error) => {
+        Err(error) if sources::is_query_error(&error) => {
             complete = false;
             context.console.warn(&error.with_causes());
             None
@@ -98,14 +96,14 @@ async fn look(
     entries.extend(timeline::of_repairs(&repaired));
     match &definition.messages {
         Some(messages) => {
-            let (found, around) = context
+            let (found, circumstances) = context
                 .store
                 .read(async |tx| {
-                    let around = streams::circumstances(tx).await?;
-                    Ok((sagas::messages::of(tx, messages, &saga).await?, around))
+                    let circumstances = streams::circumstances(tx).await?;
+                    Ok((sagas::messages::of(tx, messages, &saga).await?, circumstances))
                 })
                 .await?;
-            entries.extend(timeline::of_messages(&found, &around));
+            entries.extend(timeline::of_messages(&found, &circumstances));
             let left_out = found.left_out.iter();
             notes.extend(left_out.map(|what| format!("{} is shown without {what}", saga.saga_id)));
         }
@@ -118,19 +116,12 @@ async fn look(
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
     let mut saga = saga;
     saga.odd.extend(steps.iter().flatten().flat_map(|step| step.odd.clone()));
-    let mut cells = list::cells(&definition.name, saga, standing);
-    cells.push(why(&judgement).into());
     let completion = steps.as_ref().map(|steps| Completion::of(&definition.expected_steps, steps));
-    cells.push(completion.and_then(|completion| completion.sentence()).into());
-    cells.push(steps.map_or(Cell::None, |steps| {
-        Cell::Rows(Rows { columns: &STEPS, rows: steps.into_iter().map(step_cells).collect() })
-    }));
-    let entries = timeline::sorted(entries).into_iter().map(timeline::Entry::cells).collect();
-    cells.push(Cell::Rows(Rows { columns: &timeline::COLUMNS, rows: entries }));
-    Ok((cells, complete))
+    let details = Details { judgement, completion, steps, timeline: timeline::sorted(entries) };
+    Ok((SagaRow { kind: definition.name, saga, standing, details }, complete))
 }
 
-/// What the tests say, and what they cannot.
+/// Explains why the saga is stuck, and which tests could not be run.
 fn why(judgement: &Judgement) -> Vec<String> {
     let stuck = judgement.reasons.iter().map(|reason| format!("{}: {}", reason.test.name(), reason.why));
     let slow =
@@ -139,38 +130,45 @@ fn why(judgement: &Judgement) -> Vec<String> {
     stuck.chain(slow).chain(unknown).collect()
 }
 
-fn step_cells(step: Step) -> Vec<Cell> {
-    vec![step.name.into(), step.done.into(), step.state.into(), step.at.into()]
+pub struct Details {
+    judgement: Judgement,
+    completion: Option<Completion>,
+    steps: Option<Vec<Step>>,
+    timeline: Vec<timeline::Entry>,
 }
 
-const STEPS: [Column; 4] = [
-    Column::new("step", "the name of the step"),
-    Column::new("done", "whether it is done; null: not known"),
-    Column::new("state", "its state, in the service's words"),
-    Column::new("at", "when it reached this state"),
+const STEPS: &[Field<Step>] = &[
+    Column::new("step", "the name of the step").shows(|step| step.name.clone().into()),
+    Column::new("done", "whether it is done; null: not known").shows(|step| step.done.into()),
+    Column::new("state", "its state, in the service's words").shows(|step| step.state.clone().into()),
+    Column::new("at", "when it reached this state").shows(|step| step.at.into()),
 ];
 
-const fn columns() -> [Column; 16] {
-    let mut columns = [Column::new("", ""); 16];
+const fn columns() -> [Field<SagaRow<Details>>; 16] {
+    let common = list::columns::<Details>();
+    let mut columns = [common[0]; 16];
     let mut at = 0;
-    while at < list::COLUMNS.len() {
-        columns[at] = list::COLUMNS[at];
+    while at < common.len() {
+        columns[at] = common[at];
         at += 1;
     }
     columns[at] =
-        Column::new("stuck", "why it is stuck, and which tests could not be made; empty when it has ended");
-    columns[at + 1] = Column::new("completion", "which steps are done, and which are missing");
-    columns[at + 2] = Column::nested("steps", "its steps, as the configured query returns them", &STEPS);
+        Column::new("stuck", "why it is stuck, and which tests could not be made; empty when it has ended")
+            .shows(|row| why(&row.details.judgement).into());
+    columns[at + 1] = Column::new("completion", "which steps are done, and which are missing")
+        .shows(|row| row.details.completion.as_ref().and_then(Completion::sentence).into());
+    columns[at + 2] = Column::nested("steps", "its steps, as the configured query returns them", &STEPS)
+        .shows(|row| row.details.steps.as_ref().map(|steps| Rows::of(STEPS, steps)).into());
     columns[at + 3] = Column::nested(
         "timeline",
         "what happened to it, oldest first: its row, its steps, its messages, findings and repairs",
         &timeline::COLUMNS,
-    );
+    )
+    .shows(|row| Rows::of(timeline::COLUMNS, &row.details.timeline).into());
     columns
 }
 
-/// The report of `saga show`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<SagaRow<Details>> = Kind {
     name: "saga",
     version: 1,
     doc: "One saga with all that is known of it",

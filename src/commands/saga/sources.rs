@@ -1,4 +1,4 @@
-//! Which kinds of saga a command is about, and reading them one query after the other.
+//! Selects the kinds of saga for a command, and runs their queries one at a time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,6 @@ use crate::flags::ids::text_of;
 use crate::input::ids::{Entry, entries};
 use crate::store::service::sagas;
 
-// The kinds of saga a command is about.
 #[derive(Args, Clone, Debug)]
 pub struct SagaFlags {
     /// Only sagas of this kind: NAME of a section `[saga.NAME]` in the configuration
@@ -27,21 +26,18 @@ impl From<&str> for SagaFlags {
 }
 
 impl SagaFlags {
-    /// The kinds that are named, or else all that the configuration has.
-    ///
-    /// # Errors
-    /// Usage where one that is named is not known; configuration (78) where there is none at all.
+    /// Returns the named kinds, or all configured kinds if none is named.
     pub fn definitions(&self, context: &Context<'_>) -> Result<Vec<Definition>> {
         let known = &context.settings.sagas.known("which sagas there are")?.value;
         if known.is_empty() {
             let error = Error::config("the configuration describes no saga");
             return Err(match &context.settings.profile {
                 Some(profile) => error.hint(format!(
-                    "write a section [saga.NAME] for the profile {}; the README shows how",
+                    "write a section [saga.NAME] for the profile {}; docs/sagas.md shows how",
                     profile.value
                 )),
                 None => error.hint(
-                    "write a section [saga.NAME] into the configuration file; the README shows how. A section with `profiles` needs --profile",
+                    "write a section [saga.NAME] into the configuration file; docs/sagas.md shows how. A section with `profiles` needs --profile",
                 ),
             });
         }
@@ -71,11 +67,10 @@ pub fn note_odd(context: &mut Context<'_>, odd: u64) {
     }
 }
 
-/// Gives every saga to `take`, kind by kind, with the time of the server's clock. A query that fails takes nothing from the others: it is warned of, and the
-/// command ends with 3.
+/// Passes every saga to `take`, kind by kind, together with the server's time.
 ///
-/// # Errors
-/// Where no query could be run, what the first one ran into; whatever has nothing to do with a query.
+/// A failed query does not stop the others: it causes a warning and exit code 3. If all fail, the first error is
+/// returned.
 pub async fn each(
     context: &mut Context<'_>,
     definitions: &[Definition],
@@ -93,14 +88,14 @@ pub async fn each(
             .await;
         match read {
             Ok(()) => {}
-            Err(error) if is_of_query(&error) => failed.push(error),
+            Err(error) if is_query_error(&error) => failed.push(error),
             Err(error) => return Err(error),
         }
     }
     after_queries(context, definitions, failed)
 }
 
-/// Tells of the queries that failed: 3 where some did.
+/// Warns about failed queries and picks the exit code.
 fn after_queries(
     context: &mut Context<'_>,
     definitions: &[Definition],
@@ -114,12 +109,12 @@ fn after_queries(
     Ok(if failed.is_empty() { ExitStatus::Ok } else { ExitStatus::Partial })
 }
 
-/// Whether another query may go well all the same.
-pub fn is_of_query(error: &Error) -> bool {
+/// Whether the error is specific to one query, so that others may still succeed.
+pub fn is_query_error(error: &Error) -> bool {
     !matches!(error.status(), ExitStatus::Unavailable | ExitStatus::Usage | ExitStatus::Interrupted)
 }
 
-// The ids of sagas, which a service may write as it likes.
+// Saga ids are free text, because each service chooses its own format.
 #[derive(Args, Clone, Debug)]
 pub struct SagaIds {
     /// The sagas; `-` reads ids from standard input, one a line
@@ -133,24 +128,17 @@ impl From<&str> for SagaIds {
     }
 }
 
-/// A saga with its kind.
-pub struct Found {
-    /// Its kind.
+pub struct SagaWithDefinition {
     pub definition: Definition,
-    /// Its row.
     pub saga: Saga,
 }
 
-/// The sagas with these ids, in the order of the ids and then by kind; the ids that none has; and whether all queries
-/// went well, as [`each`] has it.
-///
-/// # Errors
-/// As [`each`].
+/// Returns the matching sagas (in the order of the ids, then by kind), the unmatched ids, and a status as in [`each`].
 pub async fn find(
     context: &mut Context<'_>,
     definitions: &[Definition],
     given: &SagaIds,
-) -> Result<(Vec<Found>, Vec<String>, ExitStatus)> {
+) -> Result<(Vec<SagaWithDefinition>, Vec<String>, ExitStatus)> {
     let (mut ids, mut known, mut nameless) = (Vec::<String>::new(), BTreeSet::new(), Vec::new());
     let mut add = |id: &str| {
         let id = id.trim();
@@ -174,10 +162,10 @@ pub async fn find(
     let mut found = Vec::new();
     for definition in definitions {
         match context.store.read(async |tx| sagas::find(tx, definition, &ids).await).await {
-            Ok(sagas) => {
-                found.extend(sagas.into_iter().map(|saga| Found { definition: definition.clone(), saga }))
-            }
-            Err(error) if is_of_query(&error) => failed.push(error),
+            Ok(sagas) => found.extend(
+                sagas.into_iter().map(|saga| SagaWithDefinition { definition: definition.clone(), saga }),
+            ),
+            Err(error) if is_query_error(&error) => failed.push(error),
             Err(error) => return Err(error),
         }
     }
@@ -191,7 +179,7 @@ pub async fn find(
     Ok((found, ids, status))
 }
 
-/// An id as JSON lists write it, without what stands around it.
+/// Strips the quotes and the comma from an id that was copied from a JSON array.
 fn unquoted(text: &str) -> &str {
     let text = text.trim();
     let plain =
@@ -199,7 +187,6 @@ fn unquoted(text: &str) -> &str {
     plain.unwrap_or(text)
 }
 
-/// Warns of ids that no saga has.
 pub fn warn_unknown(context: &mut Context<'_>, ids: &[String]) {
     for id in ids {
         context.console.warn(&format!("no saga has the id {id}"));

@@ -1,4 +1,4 @@
-//! `whizbang saga stuck`: sagas that do not reach their end, by three tests, the longest stuck first.
+//! `whizbang saga stuck`: sagas that are stuck by one of three tests, the longest stuck first.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,8 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
 
-use super::pages::{Firsts, Place};
+use super::list::odd_cell;
+use super::pages::{PageCollector, Place};
 use super::sources::{self, SagaFlags};
 use crate::commands::listing::PageFlags;
 use crate::context::Context;
@@ -27,7 +28,7 @@ pub struct Stuck {
     page: PageFlags,
 }
 
-/// What the tests said of all sagas.
+/// Test results over all sagas, shown or not.
 #[derive(Default)]
 struct Counts {
     looked_at: i64,
@@ -41,27 +42,21 @@ struct Counts {
 }
 
 impl Stuck {
-    /// Lists stuck sagas.
-    ///
-    /// # Errors
-    /// Usage for a kind of saga that is not known or a cursor of another list; configuration (78) where there is no
-    /// kind of saga; what the queries run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let definitions = self.sagas.definitions(context)?;
-        let mut firsts = Firsts::new(&self.page, "stuck")?;
+        let mut collector = PageCollector::new(&self.page, "stuck")?;
         let mut counts = Counts::default();
         let status = sources::each(context, &definitions, |definition, saga, now| {
             let judgement = definition.judge(&saga, now);
             counts.add(definition, &saga, judgement.as_ref());
             if let Some(judgement) = judgement.filter(|judgement| self.passes(judgement)) {
                 counts.odd += u64::from(!saga.odd.is_empty());
-                firsts.take(place(definition, &saga, &judgement), (saga, judgement));
+                let place = place(definition, &saga, &judgement);
+                collector.take(place, StuckSaga { kind: definition.name.clone(), saga, judgement });
             }
         })
         .await?;
-        let count = firsts.print(context, &KIND, &counts.summary(), |place, (saga, judgement)| {
-            cells(&place.saga, saga, judgement)
-        })?;
+        let count = collector.print(context, &KIND, &counts.summary())?;
         counts.notes(&definitions).iter().for_each(|note| context.console.note(note));
         sources::note_odd(context, counts.odd);
         Ok(if status == ExitStatus::Ok { self.page.status(context, count) } else { status })
@@ -73,7 +68,7 @@ impl Stuck {
     }
 }
 
-/// Longest stuck first; those of which it is not known since when come last.
+/// Sorts the longest stuck first. Sagas that are stuck for an unknown time come last.
 fn place(definition: &Definition, saga: &Saga, judgement: &Judgement) -> Place {
     Place {
         order: "stuck".to_owned(),
@@ -122,7 +117,7 @@ impl Counts {
         summary
     }
 
-    /// What could not be told, and why.
+    /// Explains what could not be determined, and why.
     fn notes(&self, definitions: &[Definition]) -> Vec<String> {
         let mut notes = Vec::new();
         match self.slow {
@@ -157,55 +152,47 @@ impl Counts {
     }
 }
 
-fn cells(name: &str, saga: Saga, judgement: Judgement) -> Vec<Cell> {
-    let since = judgement.since();
-    let unknown: Vec<String> = judgement.unknown.iter().map(|test| test.name().to_owned()).collect();
-    let (tests, why): (Vec<String>, Vec<String>) =
-        judgement.reasons.into_iter().map(|reason| (reason.test.name().to_owned(), reason.why)).unzip();
-    vec![
-        name.into(),
-        saga.saga_id.into(),
-        saga.state.into(),
-        tests.into(),
-        since.into(),
-        saga.amount.map(|amount| amount.to_string()).into(),
-        saga.currency.into(),
-        saga.progress.into(),
-        saga.started_at.into(),
-        saga.updated_at.into(),
-        saga.deadline.into(),
-        saga.version.into(),
-        unknown.into(),
-        if saga.odd.is_empty() { Cell::None } else { saga.odd.into() },
-        why.into(),
-    ]
+pub struct StuckSaga {
+    kind: String,
+    saga: Saga,
+    judgement: Judgement,
 }
 
-/// The report of `saga stuck`.
-pub static KIND: Kind = Kind {
+fn test_names(tests: impl Iterator<Item = Test>) -> Cell {
+    Cell::List(tests.map(|test| test.name().to_owned()).collect())
+}
+
+pub static KIND: Kind<StuckSaga> = Kind {
     name: "stuck-sagas",
     version: 1,
     doc: "One saga that has not ended and that is stuck by at least one test",
     columns: &[
-        Column::new("saga", "the kind of saga: NAME of [saga.NAME] in the configuration"),
-        Column::new("saga_id", "the id of the saga").whole(),
-        Column::new("state", "its state, in the service's words"),
+        Column::new("saga", "the kind of saga: NAME of [saga.NAME] in the configuration")
+            .shows(|row| row.kind.clone().into()),
+        Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
+        Column::new("state", "its state, in the service's words").shows(|row| row.saga.state.clone().into()),
         Column::new(
             "tests",
             "by which tests it is stuck: age (past its deadline, or past the SLA without progress), progress (none for too long), state (nothing leads out of it)",
         )
-        .wide(),
-        Column::new("since", "since when it is stuck").spare_last(),
-        Column::new("amount", "money at risk; an exact decimal as text").right().spare_last(),
-        Column::new("currency", "the currency of the amount").spare(),
-        Column::new("progress", "how far it has come, as the query says").spare(),
-        Column::new("started_at", "when it began").wide(),
-        Column::new("updated_at", "when it last changed").spare(),
-        Column::new("deadline", "when it has to end").ahead().wide(),
-        Column::new("version", "the version that its next writer has to know").wide(),
-        Column::new("unknown", "the tests that could not be made").wide(),
-        Column::new("odd", "values of its row that cannot be read"),
-        Column::new("why", "why it is stuck").whole(),
+        .wide().shows(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
+        Column::new("since", "since when it is stuck").spare_last().shows(|row| row.judgement.since().into()),
+        Column::new("amount", "money at risk; an exact decimal as text").right().spare_last()
+            .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
+        Column::new("currency", "the currency of the amount").spare()
+            .shows(|row| row.saga.currency.clone().into()),
+        Column::new("progress", "how far it has come, as the query says").spare()
+            .shows(|row| row.saga.progress.clone().into()),
+        Column::new("started_at", "when it began").wide().shows(|row| row.saga.started_at.into()),
+        Column::new("updated_at", "when it last changed").spare().shows(|row| row.saga.updated_at.into()),
+        Column::new("deadline", "when it has to end").ahead().wide().shows(|row| row.saga.deadline.into()),
+        Column::new("version", "the version that its next writer has to know").wide()
+            .shows(|row| row.saga.version.clone().into()),
+        Column::new("unknown", "the tests that could not be made").wide()
+            .shows(|row| test_names(row.judgement.unknown.iter().copied())),
+        Column::new("odd", "values of its row that cannot be read").shows(|row| odd_cell(&row.saga)),
+        Column::new("why", "why it is stuck").whole()
+            .shows(|row| Cell::List(row.judgement.reasons.iter().map(|reason| reason.why.clone()).collect())),
     ],
     id: "saga_id",
     shape: Shape::List,

@@ -6,28 +6,25 @@ use crate::commands::stream::show::explained;
 use crate::domain::diagnosis::Circumstances;
 use crate::domain::finding::{Finding, FindingChange};
 use crate::domain::saga::Saga;
-use crate::domain::saga::repair::Known;
+use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::Step;
 use crate::domain::tables::table_name;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::text::first_line;
 use crate::store::Decoded;
 use crate::store::service::sagas::messages::{Event, SagaMessages};
-use crate::store::service::streams::{self, What};
-use crate::view::{Cell, Column, short_error, short_type};
+use crate::store::service::streams::{self, EntryContent};
+use crate::view::{Column, Field, short_error, short_type};
 
-/// One thing that happened, or will.
+/// A past or planned event.
 #[derive(Clone, Debug, Default)]
 pub struct Entry {
-    /// When; `None` where it is not known.
     pub at: Option<Instant>,
-    /// What, in a word or two.
+    /// The kind of event, in a word or two.
     pub what: &'static str,
-    /// More, a line.
     pub detail: String,
     /// The message, for `message show` and the verbs.
     pub message_id: Option<Uuid>,
-    /// The dead letter, where it is one.
     pub dead_letter_id: Option<Uuid>,
 }
 
@@ -35,32 +32,31 @@ impl Entry {
     fn new(at: Option<Instant>, what: &'static str, detail: impl Into<String>) -> Self {
         Self { at, what, detail: detail.into(), ..Self::default() }
     }
-
-    pub(super) fn cells(self) -> Vec<Cell> {
-        let detail = if self.detail.is_empty() { Cell::None } else { self.detail.into() };
-        vec![self.at.into(), self.what.into(), self.message_id.into(), self.dead_letter_id.into(), detail]
-    }
 }
 
-/// The columns of [`Entry::cells`].
-pub(super) const COLUMNS: [Column; 5] = [
-    Column::new("at", "when; for something planned a time in the future"),
+pub(super) const COLUMNS: &[Field<Entry>] = &[
+    Column::new("at", "when; for something planned a time in the future").shows(|entry| entry.at.into()),
     Column::new(
         "what",
         "began, changed, deadline, step, outbox, inbox, perspective, dead letter, event, finding, repair",
-    ),
-    Column::new("message_id", "the message (event_work_id of a perspective event, event_id of an event)"),
-    Column::new("dead_letter_id", "the dead letter, where it is one").wide(),
-    Column::new("detail", "more about it: a state, a type, the first line of an error").whole(),
+    )
+    .shows(|entry| entry.what.into()),
+    Column::new("message_id", "the message (event_work_id of a perspective event, event_id of an event)")
+        .shows(|entry| entry.message_id.into()),
+    Column::new("dead_letter_id", "the dead letter, where it is one")
+        .wide()
+        .shows(|entry| entry.dead_letter_id.into()),
+    Column::new("detail", "more about it: a state, a type, the first line of an error")
+        .whole()
+        .shows(|entry| (!entry.detail.is_empty()).then_some(entry.detail.as_str()).into()),
 ];
 
-/// Oldest first; what has no time stands last.
+/// Sorts oldest first. Entries without a time come last.
 pub fn sorted(mut entries: Vec<Entry>) -> Vec<Entry> {
     entries.sort_by_key(|entry| (entry.at.is_none(), entry.at));
     entries
 }
 
-/// What the saga's own row tells.
 pub fn of_row(saga: &Saga) -> Vec<Entry> {
     let state = saga.state.clone().unwrap_or_default();
     let began = saga.started_at.map(|at| Entry::new(Some(at), "began", ""));
@@ -69,7 +65,6 @@ pub fn of_row(saga: &Saga) -> Vec<Entry> {
     began.into_iter().chain(changed).chain(deadline).collect()
 }
 
-/// Its steps, as the query of them tells: the saga's log.
 pub fn of_steps(steps: &[Step]) -> Vec<Entry> {
     let entry = |step: &Step| {
         let done = match step.done {
@@ -83,7 +78,6 @@ pub fn of_steps(steps: &[Step]) -> Vec<Entry> {
     steps.iter().map(entry).collect()
 }
 
-/// What checks of invariants found about it, and what people said to that.
 pub fn of_findings(findings: &[Finding], changes: Vec<FindingChange>) -> Vec<Entry> {
     let entry = |change: FindingChange| {
         let finding = findings.iter().find(|finding| finding.finding_id == change.finding_id)?;
@@ -95,9 +89,8 @@ pub fn of_findings(findings: &[Finding], changes: Vec<FindingChange>) -> Vec<Ent
     changes.into_iter().filter_map(entry).collect()
 }
 
-/// What was done to repair it.
-pub fn of_repairs(repairs: &[Known]) -> Vec<Entry> {
-    let entries = |known: &Known| {
+pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
+    let entries = |known: &RecordedRepair| {
         let (repair, state) = (known.repair, known.state.name());
         let begun = format!("{repair} for {}, by {}", known.invariant, known.actor);
         let remains = if known.remains.is_empty() {
@@ -113,9 +106,8 @@ pub fn of_repairs(repairs: &[Known]) -> Vec<Entry> {
     repairs.iter().flat_map(entries).collect()
 }
 
-/// Its messages.
-pub fn of_messages(messages: &SagaMessages, around: &Circumstances) -> Vec<Entry> {
-    let entries = messages.entries.iter().map(|entry| of_message(entry, around));
+pub fn of_messages(messages: &SagaMessages, circumstances: &Circumstances) -> Vec<Entry> {
+    let entries = messages.entries.iter().map(|entry| of_message(entry, circumstances));
     entries.chain(messages.events.iter().map(of_event)).collect()
 }
 
@@ -125,20 +117,20 @@ fn of_event(event: &Event) -> Entry {
     Entry { message_id: Some(event.event_id), ..Entry::new(Some(event.created_at), "event", detail) }
 }
 
-fn of_message(entry: &streams::Entry, around: &Circumstances) -> Entry {
-    let (state, ..) = explained(entry, around);
+fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
+    let (state, ..) = explained(entry, circumstances);
     let error = |text: Option<&str>| {
         text.map_or_else(String::new, |text| format!(": {}", short_error(first_line(text))))
     };
     let told = match &entry.what {
-        Some(Decoded::Read(What::Row(facts))) => {
+        Some(Decoded::Read(EntryContent::Row(facts))) => {
             let row = &facts.row;
             let name = row.message_type.as_deref().or(row.perspective_name.as_deref()).unwrap_or_default();
             let (name, error) = (short_type(name), error(row.error.as_deref()));
             let detail = format!("{name}, {state}, {} attempts{error}", row.attempts);
             Entry::new(Some(row.created_at), row.table.name(), detail)
         }
-        Some(Decoded::Read(What::DeadLetter(letter))) => {
+        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => {
             let name = letter.perspective_name.as_deref().unwrap_or(&letter.message_type);
             let detail = format!(
                 "{} of the {}, {state}{}",

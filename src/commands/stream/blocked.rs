@@ -10,10 +10,10 @@ use uuid::Uuid;
 
 use super::blocked_one;
 use super::show::cut_note;
-use crate::commands::judgements::{RULE, VERDICT, judged_rows, verdict_cells};
+use crate::commands::judgements::{RULE, VERDICT, judged_rows, rule_cell, verdict_cell};
 use crate::commands::listing::{self, After, PageFlags};
 use crate::context::Context;
-use crate::domain::diagnosis::{Asked, Cause, Survey, cause};
+use crate::domain::diagnosis::{Cause, RowFacts, Survey, SurveyScope, cause};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::printed::command;
@@ -29,10 +29,10 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
 use crate::store::service::streams;
-use crate::store::{Decoded, ReadTx, Unreadable};
-use crate::view::{Cell, Column, Kind, Shape, Summary};
+use crate::store::{Decoded, ReadTx};
+use crate::view::{Cell, Column, InService, Kind, Lookup, Shape, Shown, Summary};
 
-/// Streams that `--where` may lead to.
+/// The most matches of `--where` that are followed to their streams.
 const MOST_MATCHES: i64 = 10_000;
 
 #[derive(Args, Clone, Debug)]
@@ -70,9 +70,6 @@ pub struct Blocked {
 
 impl Blocked {
     /// Explains one stream, or lists the blocked ones.
-    ///
-    /// # Errors
-    /// What the database runs into.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.oldest {
             let found = context.store.read_each(async |tx| streams::oldest(tx, &self.tables).await).await?;
@@ -81,15 +78,13 @@ impl Blocked {
                 context.console.note("no message waits that can run");
                 let nothing = [("dead_letters", json!(0)), ("not_searched", json!([]))];
                 let summary = nothing.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
-                return context.emit(&blocked_one::KIND, Vec::new(), &summary);
+                return context.emit(&blocked_one::KIND, &[], &summary);
             }
         }
         if let Some(id) = self.id {
-            let filter = blocked_one::Wanted { tables: self.tables, verdicts: self.verdicts };
+            let filter = blocked_one::LaneFilter { tables: self.tables, verdicts: self.verdicts };
             return blocked_one::run(context, id, self.scan_limit, &filter).await;
         }
-        let layout = context.console.layout();
-        let shown = layout.shows(&KIND, "verdict")? || layout.shows(&KIND, "rule")?;
         let judging = MessageFilter {
             judge: judge_for(&self.verdicts, &context.settings)?,
             verdicts: self.verdicts,
@@ -107,7 +102,6 @@ impl Blocked {
         let list = BlockedStreams {
             filter,
             conditions: self.conditions,
-            judges: shown || judging.is_judged(),
             judging,
             cut: false.into(),
             all: RefCell::default(),
@@ -119,24 +113,39 @@ impl Blocked {
 struct BlockedStreams {
     filter: streams::BlockedFilter,
     conditions: Vec<WhereClause>,
-    /// Verdicts that are asked for, and who judges.
+    /// The filter by verdict, with the rules that decide verdicts.
     judging: MessageFilter,
-    /// Whether anybody sees or asks for them.
-    judges: bool,
-    /// Whether the conditions lead to more messages than were followed.
+    /// Whether `--where` matched more than [`MOST_MATCHES`] messages.
     cut: std::cell::Cell<bool>,
     /// By service.
-    all: RefCell<BTreeMap<String, Known>>,
+    all: RefCell<BTreeMap<String, ServiceSurvey>>,
 }
 
-/// What is known of all streams of a service, shown or not.
-struct Known {
+/// Totals for all streams of a service, shown or not.
+struct ServiceSurvey {
     survey: Survey,
     gaps: Vec<String>,
-    /// An instance is alive to go on with them.
+    /// Whether any instance is alive to work on them.
     anybody: bool,
-    /// What is to be said of it as a whole.
-    told: Vec<String>,
+    /// Notes about the service as a whole.
+    notes: Vec<String>,
+}
+
+/// A blocked lane. Its position is known even if its head is unreadable.
+struct BlockedLane {
+    place: streams::Place,
+    stream_id: Option<Uuid>,
+    head: Decoded<BlockedHead>,
+}
+
+/// The head of a blocked lane, and why it does not move.
+pub struct BlockedHead {
+    stream_id: Option<Uuid>,
+    since: Instant,
+    followers: Option<i64>,
+    facts: RowFacts,
+    cause: Cause,
+    judgement: Option<Judgement>,
 }
 
 /// Longest waiting first.
@@ -159,10 +168,11 @@ impl Position for Place {
 }
 
 impl listing::List for BlockedStreams {
-    type Row = (streams::Blocked, Option<Cause>, Option<Judgement>);
+    type Row = BlockedLane;
+    type Line = BlockedHead;
     type Key = Place;
 
-    fn kind(&self) -> &'static Kind {
+    fn kind(&self) -> &'static Kind<InService<BlockedHead>> {
         &KIND
     }
 
@@ -171,6 +181,7 @@ impl listing::List for BlockedStreams {
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
+        shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
         let mut around = streams::circumstances(tx).await?;
         let mut filter = self.filter.clone();
@@ -184,43 +195,47 @@ impl listing::List for BlockedStreams {
         let survey = found.survey();
         around.grouped = found.grouped;
         let service = tx.capabilities().service.clone();
-        let known =
-            Known { survey, gaps: found.gaps, anybody: around.anybody(), told: around.told(&service) };
+        let known = ServiceSurvey {
+            survey,
+            gaps: found.gaps,
+            anybody: around.anybody(),
+            notes: around.told(&service),
+        };
         self.all.borrow_mut().insert(service, known);
         let heads: Vec<&WorkRow> =
             found.lanes.iter().filter_map(|row| row.head.as_read()).map(|head| &head.row).collect();
-        let mut judged = judged_rows(tx, &self.judging, self.judges, &heads).await?.into_iter();
-        let mut explain = |row: streams::Blocked| match row.head.as_read() {
-            Some(head) => {
-                let cause = cause(head, &around);
+        let judges = shown.needs(Lookup::Verdict) || self.judging.is_judged();
+        let mut judged = judged_rows(tx, &self.judging, judges, &heads).await?.into_iter();
+        let explain = |lane: streams::Blocked| {
+            let (stream_id, since, followers) = (lane.stream_id(), lane.place.0, lane.followers);
+            let head = lane.head.map(|facts| {
+                let cause = cause(&facts, &around);
                 let judgement = judged.next().and_then(|judged| judged.judgement);
-                (row, Some(cause), judgement)
-            }
-            None => (row, None, None),
+                BlockedHead { stream_id, since, followers, facts, cause, judgement }
+            });
+            BlockedLane { place: lane.place, stream_id, head }
         };
-        Ok(found.lanes.into_iter().map(&mut explain).collect())
+        Ok(found.lanes.into_iter().map(explain).collect())
     }
 
-    fn keep(&self, (row, _, judgement): &Self::Row) -> bool {
+    fn keep(&self, row: &Self::Row) -> bool {
         match &row.head {
-            Decoded::Read(head) => self.judging.admits(head.row.error.as_deref(), judgement.as_ref()),
+            Decoded::Read(head) => {
+                self.judging.admits(head.facts.row.error.as_deref(), head.judgement.as_ref())
+            }
             Decoded::Unreadable(_) => !self.judging.is_judged(),
         }
     }
 
-    fn key(&self, (row, ..): &Self::Row) -> Place {
+    fn key(&self, row: &Self::Row) -> Place {
         Place(row.place.clone())
     }
 
-    fn unreadable<'r>(&self, (row, ..): &'r Self::Row) -> Option<&'r Unreadable> {
-        row.head.unreadable()
-    }
-
-    fn known(&self, (row, ..): &Self::Row) -> Vec<(&'static str, Cell)> {
+    fn known(&self, row: &Self::Row) -> Vec<(&'static str, Cell)> {
         let (since, table, _, perspective, _) = &row.place;
         let perspective = Some(perspective).filter(|name| !name.is_empty()).cloned();
         vec![
-            ("stream_id", row.stream_id().into()),
+            ("stream_id", row.stream_id.into()),
             ("table", table_name(table).into()),
             ("perspective_name", perspective.into()),
             ("since", (*since).into()),
@@ -241,12 +256,12 @@ impl listing::List for BlockedStreams {
             || !self.filter.tables.is_empty()
             || self.filter.stalled
             || self.judging.is_judged();
-        let asked = if filtered { Asked::Some } else { Asked::All };
-        let sentence = |(service, known): (&String, &Known)| {
+        let asked = if filtered { SurveyScope::Some } else { SurveyScope::All };
+        let sentence = |(service, known): (&String, &ServiceSurvey)| {
             let sentence = known.survey.sentence(known.anybody, asked);
             if several { format!("{service}: {sentence}") } else { sentence }
         };
-        let gaps = all.values().flat_map(|known| known.told.iter().chain(&known.gaps).cloned());
+        let gaps = all.values().flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());
         let cut = self.cut.get().then(|| cut_note(MOST_MATCHES));
         let any = all.values().any(|known| known.survey.lanes > 0);
         let why = any.then(|| format!("{} tells why, and what helps", command!("stream blocked STREAM_ID")));
@@ -257,62 +272,53 @@ impl listing::List for BlockedStreams {
         WhereClause::note_when_nothing_found(&self.conditions)
     }
 
-    fn cells(&self, (row, cause, judgement): Self::Row, service: &str) -> Vec<Cell> {
-        let (verdict, rule) = verdict_cells(judgement);
-        let (since, stream) = (row.place.0, row.stream_id());
-        let (Some(facts), Some(cause)) = (row.head.read(), cause) else { return Vec::new() };
-        let head = facts.row;
-        vec![
-            service.into(),
-            stream.into(),
-            head.table.name().into(),
-            head.perspective_name.into(),
-            head.message_id.into(),
-            cause.name().into(),
-            cause.stalls().into(),
-            since.into(),
-            cause.next_at().into(),
-            head.attempts.into(),
-            row.followers.into(),
-            head.message_type.into(),
-            head.error.as_deref().map(first_line).map(str::to_owned).into(),
-            head.instance_id.into(),
-            facts.parked_by.map(|by| by.operation_id).into(),
-            verdict,
-            rule,
-        ]
+    fn line(&self, row: Self::Row) -> Decoded<BlockedHead> {
+        row.head
     }
 }
 
 /// The report of `stream blocked` without ID.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<BlockedHead>> = Kind {
     name: "blocked-streams",
     version: 1,
     doc: "One order of rows that is blocked or whose head never moves by itself: the outbox of a stream, its inbox, or \
           its items for one perspective; a row without stream is an order of its own",
     columns: &[
-        Column::service(),
-        Column::new("stream_id", "the stream; null for a row without one"),
-        Column::new("table", "outbox, inbox or perspective").spare(),
-        Column::new("perspective_name", "the perspective, for projections").spare_last(),
+        InService::SERVICE,
+        Column::new("stream_id", "the stream; null for a row without one")
+            .shows(|head| head.stream_id.into()),
+        Column::new("table", "outbox, inbox or perspective").spare()
+            .shows(|head| head.facts.row.table.name().into()),
+        Column::new("perspective_name", "the perspective, for projections").spare_last()
+            .shows(|head| head.facts.row.perspective_name.clone().into()),
         Column::new(
             "message_id",
             "the head: the row that blocks, or where none does the one that never moves by itself (event_work_id of a \
              perspective event)",
         )
-        .spare(),
-        Column::new("cause", "why the head does not move, as in stream-diagnosis").whole(),
-        Column::new("stalled", "whether the head never moves by itself").spare(),
-        Column::new("since", "when the head came to be").spare(),
-        Column::new("next_at", "when something happens by itself; infinity: never").ahead(),
-        Column::new("attempts", "claims of the head so far").right().spare(),
-        Column::new("followers", "rows behind the head; null where it blocks none or they were not counted (--count-followers)").right().spare_last(),
-        Column::new("message_type", "message type of the head").wide(),
-        Column::new("error", "first line of the head's last error").below(),
-        Column::new("instance_id", "who holds the head").wide(),
-        Column::new("operation_id", "our operation that parked the head").wide(),
-        VERDICT,
-        RULE,
+        .spare()
+        .shows(|head| head.facts.row.message_id.into()),
+        Column::new("cause", "why the head does not move, as in stream-diagnosis").whole()
+            .shows(|head| head.cause.name().into()),
+        Column::new("stalled", "whether the head never moves by itself").spare()
+            .shows(|head| head.cause.stalls().into()),
+        Column::new("since", "when the head came to be").spare().shows(|head| head.since.into()),
+        Column::new("next_at", "when something happens by itself; infinity: never").ahead()
+            .shows(|head| head.cause.next_at().into()),
+        Column::new("attempts", "claims of the head so far").right().spare()
+            .shows(|head| head.facts.row.attempts.into()),
+        Column::new("followers", "rows behind the head; null where it blocks none or they were not counted (--count-followers)").right().spare_last()
+            .shows(|head| head.followers.into()),
+        Column::new("message_type", "message type of the head").wide()
+            .shows(|head| head.facts.row.message_type.clone().into()),
+        Column::new("error", "first line of the head's last error").below()
+            .shows(|head| head.facts.row.error.as_deref().map(first_line).into()),
+        Column::new("instance_id", "who holds the head").wide()
+            .shows(|head| head.facts.row.instance_id.into()),
+        Column::new("operation_id", "our operation that parked the head").wide()
+            .shows(|head| head.facts.parked_by.as_ref().map(|by| by.operation_id).into()),
+        VERDICT.shows(|head| verdict_cell(head.judgement.as_ref())),
+        RULE.shows(|head| rule_cell(head.judgement.as_ref())),
     ],
     id: "message_id",
     shape: Shape::List,
@@ -325,7 +331,6 @@ pub fn survey_fields(survey: &Survey) -> impl Iterator<Item = (String, Value)> +
     SURVEY_FIELDS.iter().map(|(name, _)| (*name).to_owned()).zip(numbers)
 }
 
-/// The fields of the summary.
 pub const SURVEY_FIELDS: &[(&str, &str)] = &[
     (
         "stalled",

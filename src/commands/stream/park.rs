@@ -5,10 +5,10 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::changes::bulk::BulkFlags;
+use crate::changes::verbs::park::Parking;
 use crate::changes::work::Guards;
 use crate::changes::work::retention::RetentionFlag;
 use crate::changes::{self, Chosen};
-use crate::commands::park::parking_for_good;
 use crate::context::Context;
 use crate::domain::filter::{MessageFilter, WorkFilter};
 use crate::domain::printed::command;
@@ -34,17 +34,13 @@ pub struct Park {
 }
 
 impl Park {
-    /// Parks the rows of the stream.
-    ///
-    /// # Errors
-    /// What every change may run into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let stream = stream_of(context, self.id).await?;
         let filter = WorkFilter {
             messages: MessageFilter { stream_ids: vec![stream], ..MessageFilter::default() },
             ..WorkFilter::default()
         };
-        let verb = parking_for_good(self.retention, self.guards);
+        let verb = Parking::indefinitely(self.retention, self.guards);
         let chosen = Chosen::new(Members::WorkRows(Box::new(filter)), json!({"quarantine": stream}));
         let status = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         context.console.note(
@@ -55,12 +51,12 @@ impl Park {
     }
 }
 
-/// The stream that an id is of or leads to.
+/// Resolves a stream id or a message id to the stream.
 pub(super) async fn stream_of(context: &mut Context<'_>, id: Uuid) -> Result<Uuid> {
     let resolved = context.store.read(async |tx| resolve(tx, id).await).await?;
     Ok(match resolved.subject(id) {
         Subject::Stream(stream) => stream,
-        // Nothing leads to it where no index does, as with a stream that has inbox rows alone.
+        // Assume a stream that no index finds, such as one with only inbox rows.
         Subject::Message(_) => id,
     })
 }

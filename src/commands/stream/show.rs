@@ -9,6 +9,7 @@ use uuid::Uuid;
 use crate::commands::listing::{self, After, PageFlags};
 use crate::commands::other_ids;
 use crate::context::Context;
+use crate::domain::dead_letter::DeadLetter;
 use crate::domain::diagnosis::{Cause, Circumstances, blocks, cause};
 use crate::domain::printed::command;
 use crate::domain::tables::table_name;
@@ -17,13 +18,14 @@ use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
 use crate::domain::tools::text::first_line;
+use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
-use crate::store::service::streams::{self, Entry, EntryKey, Subject, What};
-use crate::store::{Decoded, ReadTx, Unreadable};
-use crate::view::{Cell, Column, Kind, Shape, WordAt};
+use crate::store::service::streams::{self, Entry, EntryContent, EntryKey, Subject};
+use crate::store::{Decoded, ReadTx};
+use crate::view::{Cell, Column, InService, Kind, Shape, Shown, WordAt};
 
-/// Messages that `--where` may lead to.
+/// The most matches of `--where` that are followed.
 const MOST_MATCHES: i64 = 1_000;
 
 #[derive(Args, Clone, Debug)]
@@ -40,10 +42,6 @@ pub struct Show {
 }
 
 impl Show {
-    /// Lists the rows of streams.
-    ///
-    /// # Errors
-    /// What the database runs into.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let list = StreamRows {
             id: self.id,
@@ -73,12 +71,12 @@ struct StreamRows {
     notes: RefCell<BTreeSet<String>>,
     /// Whether any service knows the id.
     known: std::cell::Cell<bool>,
-    /// The first stream that was shown with a message behind which others wait.
+    /// The first stream shown that has a blocking message.
     blocking: std::cell::Cell<Option<Uuid>>,
 }
 
 impl StreamRows {
-    /// The streams, and the messages among theirs, that are to be shown.
+    /// The streams to show and, if only some of their messages are wanted, those messages.
     async fn selection(&self, tx: &mut ReadTx<'_>) -> Result<(Vec<Uuid>, Option<Vec<Uuid>>)> {
         let stream = match self.id {
             None => None,
@@ -113,7 +111,7 @@ impl StreamRows {
     }
 }
 
-/// That `--where` leads to more messages than are followed.
+/// The note that `--where` matched more messages than were followed.
 pub(super) fn cut_note(most: i64) -> String {
     format!(
         "more than {most} messages have this value; streams may be missing, for only the first {most} were looked at"
@@ -150,13 +148,13 @@ impl Position for Place {
     }
 }
 
-/// What state an entry is in, when something happens to it by itself, and whether it blocks.
+/// Returns an entry's state, when something next happens to it by itself, and whether it blocks others.
 pub(in crate::commands) fn explained(
     entry: &Entry,
     around: &Circumstances,
 ) -> (String, Option<Instant>, bool) {
     match &entry.what {
-        Some(Decoded::Read(What::Row(facts))) => {
+        Some(Decoded::Read(EntryContent::Row(facts))) => {
             let cause = cause(facts, around);
             let blocking = blocks(&facts.row, around);
             let state = match &cause {
@@ -169,7 +167,7 @@ pub(in crate::commands) fn explained(
             };
             (state.to_owned(), cause.next_at(), blocking)
         }
-        Some(Decoded::Read(What::DeadLetter(letter))) => {
+        Some(Decoded::Read(EntryContent::DeadLetter(letter))) => {
             (format!("dead-letter-{}", letter.recovery_status), letter.next_recovery_at, false)
         }
         _ => ("unknown".to_owned(), None, false),
@@ -177,18 +175,56 @@ pub(in crate::commands) fn explained(
 }
 
 /// An entry with its state as a word, and whether it blocks.
-struct Explained {
+pub struct ExplainedEntry {
     entry: Entry,
     state: String,
     next_at: Option<Instant>,
     blocks: bool,
 }
 
+impl ExplainedEntry {
+    /// `None` if the entry vanished between two statements. Only its stream is shown then.
+    fn content(&self) -> Option<&EntryContent> {
+        self.entry.what.as_ref()?.as_read()
+    }
+
+    fn work(&self) -> Option<&WorkRow> {
+        match self.content()? {
+            EntryContent::Row(facts) => Some(&facts.row),
+            EntryContent::DeadLetter(_) => None,
+        }
+    }
+
+    /// Takes a value from the work row or the dead letter, whichever the entry is.
+    fn either<'a, T>(
+        &'a self,
+        of_work: impl FnOnce(&'a WorkRow) -> T,
+        of_letter: impl FnOnce(&'a DeadLetter) -> T,
+    ) -> Option<T> {
+        Some(match self.content()? {
+            EntryContent::Row(facts) => of_work(&facts.row),
+            EntryContent::DeadLetter(letter) => of_letter(letter),
+        })
+    }
+
+    fn error(&self) -> Option<&str> {
+        self.either(|work| &work.error, |letter| &letter.error_text)?.as_deref().map(first_line)
+    }
+
+    fn state_cell(&self) -> Cell {
+        match self.state.as_str() {
+            "claimable" => WordAt { word: "claimable", shown: "can run now", at: None }.into(),
+            state => self.content().map(|_| state).into(),
+        }
+    }
+}
+
 impl listing::List for StreamRows {
-    type Row = Explained;
+    type Row = ExplainedEntry;
+    type Line = ExplainedEntry;
     type Key = Place;
 
-    fn kind(&self) -> &'static Kind {
+    fn kind(&self) -> &'static Kind<InService<ExplainedEntry>> {
         &KIND
     }
 
@@ -197,7 +233,8 @@ impl listing::List for StreamRows {
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
-    ) -> Result<Vec<Explained>> {
+        _shown: &Shown,
+    ) -> Result<Vec<ExplainedEntry>> {
         let (streams, messages) = self.selection(tx).await?;
         if streams.is_empty() {
             return Ok(Vec::new());
@@ -208,12 +245,12 @@ impl listing::List for StreamRows {
         self.known.set(self.known.get() || !entries.is_empty());
         let explain = |entry: Entry| {
             let (state, next_at, blocks) = explained(&entry, &around);
-            Explained { entry, state, next_at, blocks }
+            ExplainedEntry { entry, state, next_at, blocks }
         };
         Ok(entries.into_iter().map(explain).collect())
     }
 
-    fn key(&self, row: &Explained) -> Place {
+    fn key(&self, row: &ExplainedEntry) -> Place {
         Place(row.entry.key.clone())
     }
 
@@ -221,11 +258,7 @@ impl listing::List for StreamRows {
         WhereClause::note_when_nothing_found(&self.conditions)
     }
 
-    fn unreadable<'r>(&self, row: &'r Explained) -> Option<&'r Unreadable> {
-        row.entry.what.as_ref()?.unreadable()
-    }
-
-    fn known(&self, row: &Explained) -> Vec<(&'static str, Cell)> {
+    fn known(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
         let (stream, _, perspective, _, _, dead) = &row.entry.key;
         let mut known = vec![("stream_id", (*stream).into()), ("message_id", row.entry.message_id.into())];
         if !dead.is_nil() {
@@ -237,61 +270,17 @@ impl listing::List for StreamRows {
         known
     }
 
-    fn cells(&self, row: Explained, service: &str) -> Vec<Cell> {
-        let Explained { entry, state, next_at, blocks } = row;
-        let position = entry.position;
-        let stream = entry.key.0;
-        if blocks && self.blocking.get().is_none() {
-            self.blocking.set(Some(stream));
+    fn note_shown(&self, row: &ExplainedEntry) {
+        if row.blocks && self.blocking.get().is_none() {
+            self.blocking.set(Some(row.entry.key.0));
         }
-        let state: Cell = match state.as_str() {
-            "claimable" => WordAt { word: "claimable", shown: "can run now", at: None }.into(),
-            _ => state.into(),
-        };
-        let mut cells: Vec<Cell> = vec![service.into(), stream.into()];
-        match entry.what.and_then(Decoded::read) {
-            Some(What::Row(facts)) => {
-                let row = facts.row;
-                cells.extend([
-                    row.table.name().into(),
-                    row.perspective_name.into(),
-                    position.into(),
-                    state,
-                    blocks.into(),
-                    row.message_id.into(),
-                    Cell::None,
-                    row.message_type.into(),
-                    row.attempts.into(),
-                    row.created_at.into(),
-                    next_at.into(),
-                    row.error.as_deref().map(first_line).map(str::to_owned).into(),
-                    row.instance_id.into(),
-                    row.lease_expiry.into(),
-                    row.scheduled_for.into(),
-                    row.event_id.into(),
-                    row.processed_at.into(),
-                ]);
-            }
-            Some(What::DeadLetter(letter)) => {
-                cells.extend([
-                    table_name(&letter.source_table).into(),
-                    letter.perspective_name.into(),
-                    Cell::None,
-                    state,
-                    false.into(),
-                    letter.source_id.into(),
-                    letter.dead_letter_id.into(),
-                    letter.message_type.into(),
-                    letter.attempts.into(),
-                    letter.dead_lettered_at.into(),
-                    next_at.into(),
-                    letter.error_text.as_deref().map(first_line).map(str::to_owned).into(),
-                ]);
-            }
-            None => {}
+    }
+
+    fn line(&self, row: ExplainedEntry) -> Decoded<ExplainedEntry> {
+        match &row.entry.what {
+            Some(Decoded::Unreadable(odd)) => Decoded::Unreadable(odd.clone()),
+            _ => Decoded::Read(row),
         }
-        cells.resize(KIND.columns.len(), Cell::None);
-        cells
     }
 
     fn notes(&self) -> Vec<String> {
@@ -299,39 +288,54 @@ impl listing::List for StreamRows {
     }
 }
 
-/// The report of `stream show`.
-pub static KIND: Kind = Kind {
+pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
     name: "stream-rows",
     version: 1,
     doc: "One message or dead letter of a stream, in its order",
     columns: &[
-        Column::service(),
-        Column::new("stream_id", "the stream").wide(),
-        Column::new("table", "outbox, inbox, perspective, or broker for a dead letter of it").spare(),
-        Column::new("perspective_name", "the perspective, for projections").type_name().spare(),
+        InService::SERVICE,
+        Column::new("stream_id", "the stream").wide().shows(|row| row.entry.key.0.into()),
+        Column::new("table", "outbox, inbox, perspective, or broker for a dead letter of it").spare()
+            .shows(|row| row.either(|work| work.table.name().to_owned(), |letter| table_name(&letter.source_table)).into()),
+        Column::new("perspective_name", "the perspective, for projections").type_name().spare()
+            .shows(|row| row.either(|work| &work.perspective_name, |letter| &letter.perspective_name).cloned().into()),
         Column::new(
             "position",
             "its place among the waiting messages, from 1; null for a message that does not wait",
         )
         .right()
-        .wide(),
+        .wide()
+        .shows(|row| row.work().and(row.entry.position).into()),
         Column::new(
             "state",
             "claimable (it can run now), blocked (it waits for an earlier message), done, a cause as in stream-diagnosis, or dead-letter- and its status",
-        ),
-        Column::new("blocks", "whether later messages wait because of it").wide(),
-        Column::new("message_id", "the message (event_work_id of a perspective event)"),
-        Column::new("dead_letter_id", "the dead letter, where it is one").spare(),
-        Column::new("message_type", "the type of the message").type_name().spare_last(),
-        Column::new("attempts", "how often it was tried").right().spare(),
-        Column::new("at", "when the message was stored, or when it died").spare(),
-        Column::new("next_at", "when something happens by itself; infinity: never").ahead().spare(),
-        Column::new("error", "the first line of the last error").below(),
-        Column::new("instance_id", "the instance that holds it").wide(),
-        Column::new("lease_expiry", "until when the instance holds it").ahead().wide(),
-        Column::new("scheduled_for", "it does not run before this time").ahead().wide(),
-        Column::new("event_id", "the event, for projections").wide(),
-        Column::new("processed_at", "when it was finished").wide(),
+        )
+        .shows(|row| row.state_cell()),
+        Column::new("blocks", "whether later messages wait because of it").wide()
+            .shows(|row| row.content().map(|_| row.blocks).into()),
+        Column::new("message_id", "the message (event_work_id of a perspective event)")
+            .shows(|row| row.either(|work| work.message_id, |letter| letter.source_id).into()),
+        Column::new("dead_letter_id", "the dead letter, where it is one").spare()
+            .shows(|row| row.either(|_| None, |letter| Some(letter.dead_letter_id)).into()),
+        Column::new("message_type", "the type of the message").type_name().spare_last()
+            .shows(|row| row.either(|work| work.message_type.clone(), |letter| Some(letter.message_type.clone())).into()),
+        Column::new("attempts", "how often it was tried").right().spare()
+            .shows(|row| row.either(|work| work.attempts, |letter| letter.attempts).into()),
+        Column::new("at", "when the message was stored, or when it died").spare()
+            .shows(|row| row.either(|work| work.created_at, |letter| letter.dead_lettered_at).into()),
+        Column::new("next_at", "when something happens by itself; infinity: never").ahead().spare()
+            .shows(|row| row.next_at.into()),
+        Column::new("error", "the first line of the last error").below().shows(|row| row.error().into()),
+        Column::new("instance_id", "the instance that holds it").wide()
+            .shows(|row| row.work().and_then(|work| work.instance_id).into()),
+        Column::new("lease_expiry", "until when the instance holds it").ahead().wide()
+            .shows(|row| row.work().and_then(|work| work.lease_expiry).into()),
+        Column::new("scheduled_for", "it does not run before this time").ahead().wide()
+            .shows(|row| row.work().and_then(|work| work.scheduled_for).into()),
+        Column::new("event_id", "the event, for projections").wide()
+            .shows(|row| row.work().and_then(|work| work.event_id).into()),
+        Column::new("processed_at", "when it was finished").wide()
+            .shows(|row| row.work().and_then(|work| work.processed_at).into()),
     ],
     id: "message_id",
     shape: Shape::List,

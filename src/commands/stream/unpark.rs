@@ -1,4 +1,4 @@
-//! `whizbang stream unpark`: gives the rows that `stream park` parked their schedules from before, as one operation.
+//! `whizbang stream unpark`: restores the schedules of the rows that `stream park` parked, as one operation.
 
 use clap::Args;
 use serde_json::json;
@@ -6,11 +6,11 @@ use uuid::Uuid;
 
 use super::park::stream_of;
 use crate::changes::bulk::BulkFlags;
+use crate::changes::verbs::unpark::Unparking;
 use crate::changes::work::Guards;
 use crate::changes::work::cap::CapFlags;
 use crate::changes::work::retention::RetentionFlag;
 use crate::changes::{self, Chosen};
-use crate::commands::unpark::unparking_with;
 use crate::context::Context;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{ExitStatus, Result};
@@ -35,13 +35,10 @@ pub struct Unpark {
 }
 
 impl Unpark {
-    /// Unparks what `stream park` parked; a message that somebody parked by itself stays parked.
-    ///
-    /// # Errors
-    /// What every change may run into.
+    /// Messages that were parked individually stay parked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let stream = stream_of(context, self.id).await?;
-        let verb = unparking_with(self.cap, self.retention, self.guards);
+        let verb = Unparking::new(self.cap, self.retention, self.guards);
         let chosen = Chosen::new(Members::Quarantined(stream), json!({"release": stream}));
         changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }

@@ -1,4 +1,4 @@
-//! `whizbang watch`: a service as it goes, on a live screen or as samples.
+//! `whizbang watch`: follows a service on a live screen or as a stream of samples.
 
 mod panel;
 mod run;

@@ -1,10 +1,10 @@
-//! The commands that act on what was gone into: shown, to be copied, and never run.
+//! The panel of commands for the selected item. They are shown for copying and are never run.
 
 use std::time::Duration;
 
 use uuid::Uuid;
 
-use super::view::{Item, Place};
+use super::view::{Item, LaneId};
 use crate::domain::diagnosis::{LaneFacts, diagnose};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::printed::Command;
@@ -12,13 +12,10 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::streams::{self, Search};
 
-/// How long a search may take that no index serves: a screen does not wait.
+/// The time limit for a search without an index. It is short to keep the screen responsive.
 const SCAN_LIMIT: Duration = Duration::from_millis(500);
 
-/// What is known of it and what could be done.
-///
-/// # Errors
-/// What the database runs into.
+/// Describes the item and lists what could be done about it.
 pub(super) async fn panel(tx: &mut ReadTx<'_>, item: Item) -> Result<Vec<String>> {
     match item {
         Item::Stream(place) => stream(tx, &place).await,
@@ -27,11 +24,11 @@ pub(super) async fn panel(tx: &mut ReadTx<'_>, item: Item) -> Result<Vec<String>
     }
 }
 
-async fn stream(tx: &mut ReadTx<'_>, place: &Place) -> Result<Vec<String>> {
+async fn stream(tx: &mut ReadTx<'_>, place: &LaneId) -> Result<Vec<String>> {
     let id = place.id;
     let mut examined = streams::examine(tx, id, Search { scan_limit: SCAN_LIMIT, asked: false }).await?;
     let mut lines = vec![format!("stream {id}"), String::new()];
-    // The stream may wait in other places too; what was gone into comes first.
+    // The stream may be blocked in other lanes too. Show the selected one first.
     examined.lanes.sort_by_key(|LaneFacts { lane, .. }| {
         lane.table.wh_name() != place.table
             || lane.perspective.as_deref().unwrap_or_default() != place.perspective

@@ -1,5 +1,7 @@
-//! The command: looks, shows, waits. Between two looks there is no transaction, and it waits at least four times as long as
-//! a look takes, so that a large service is not kept busy with being watched.
+//! The sampling loop of `watch`.
+//!
+//! To keep the load on a large service low, it waits at least four times as long as a sample took. No transaction is
+//! open between samples.
 
 use std::time::{Duration, Instant};
 
@@ -7,8 +9,8 @@ use clap::Args;
 
 use super::panel::panel;
 use super::sample::{self, KIND, Sample, WORST};
-use super::view::{View, Wish};
-use crate::commands::check::How;
+use super::view::{KeyAction, View};
+use crate::commands::check::CheckOptions;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::printed::command;
@@ -19,10 +21,10 @@ use crate::store::{Store, cancel};
 use crate::ui::{Key, Screen, output_failure};
 use crate::view::Format;
 
-/// The shortest time between two looks.
-const LEAST: Duration = Duration::from_millis(500);
-/// How long it may take to stop a statement that nobody waits for any more.
-const PARTING: Duration = Duration::from_secs(1);
+/// The shortest interval between samples.
+const MIN_INTERVAL: Duration = Duration::from_millis(500);
+/// The time limit for cancelling an abandoned statement.
+const CANCEL_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Watch {
@@ -39,11 +41,8 @@ pub struct Watch {
 
 impl Watch {
     /// Shows the service on a live screen, or prints samples in a machine format.
-    ///
-    /// # Errors
-    /// Usage off a terminal without `-o ndjson`, or for a report without end; what the store runs into; output (74).
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        if self.every < LEAST {
+        if self.every < MIN_INTERVAL {
             return Err(Error::usage("--every is shorter than 500ms").hint("give a second or more"));
         }
         context.store.scope().single()?;
@@ -58,29 +57,29 @@ impl Watch {
         }
     }
 
-    async fn look(self, context: &mut Context<'_>) -> Result<(Sample, Duration)> {
+    async fn fetch(self, context: &mut Context<'_>) -> Result<(Sample, Duration)> {
         let begun = Instant::now();
-        let how = self.how(context);
-        let sample = Sample::look(&mut context.store, &how).await?;
+        let options = self.options(context);
+        let sample = Sample::fetch(&mut context.store, &options).await?;
         Ok((sample, begun.elapsed()))
     }
 
-    fn how(self, context: &Context<'_>) -> How {
-        How { streams: WORST, ..How::of(context, self.min_attempts) }
+    fn options(self, context: &Context<'_>) -> CheckOptions {
+        CheckOptions { streams: WORST, ..CheckOptions::of(context, self.min_attempts) }
     }
 
-    /// How long to wait after a look that took so long.
     fn pause(self, took: Duration) -> Duration {
         self.every.saturating_sub(took).max(took.saturating_mul(4))
     }
 
     async fn stream(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().visible(&KIND)?;
+        context.console.layout().shown(&KIND)?;
         let (mut before, mut count) = (None::<Sample>, 0);
         loop {
-            let (sample, took) = self.look(context).await?;
+            let (sample, took) = self.fetch(context).await?;
+            let sample = sample.after(before.as_ref());
             let mut line = context.console.report(&KIND)?;
-            line.row(sample.cells(before.as_ref())).map_err(output_failure)?;
+            line.row(&KIND, &sample).map_err(output_failure)?;
             line.finish(None, &sample::summary(1)).map_err(output_failure)?;
             before = Some(sample);
             count += 1;
@@ -92,15 +91,14 @@ impl Watch {
     }
 
     async fn report(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        context.console.layout().visible(&KIND)?;
-        let (mut before, mut rows) = (None::<Sample>, Vec::new());
+        context.console.layout().shown(&KIND)?;
+        let mut rows = Vec::new();
         let samples = self.samples.unwrap_or(1);
         loop {
-            let (sample, took) = self.look(context).await?;
-            rows.push(sample.cells(before.as_ref()));
-            before = Some(sample);
+            let (sample, took) = self.fetch(context).await?;
+            rows.push(sample.after(rows.last()));
             if rows.len() as u64 >= samples {
-                return context.emit(&KIND, rows, &sample::summary(samples));
+                return context.emit(&KIND, &rows, &sample::summary(samples));
             }
             tokio::time::sleep(self.pause(took)).await;
         }
@@ -113,8 +111,8 @@ impl Watch {
                 command!("overview")
             )));
         }
-        // What keeps it from looking at all is told on the terminal as it is.
-        let (sample, mut took) = self.look(context).await?;
+        // Take the first sample before opening the screen, so that an error is printed normally.
+        let (sample, mut took) = self.fetch(context).await?;
         let layout = context.console.layout().clone();
         let mut view = View::new(&context.settings.target, layout, self.every, sample);
         let mut screen = Screen::open()?;
@@ -131,22 +129,22 @@ impl Watch {
                 if let Some(end) = end(key) {
                     return end;
                 }
-                if let Wish::Commands(item) = view.press(key) {
+                if let KeyAction::Commands(item) = view.press(key) {
                     let panel = async |store: &mut Store| store.read(async |tx| panel(tx, item).await).await;
                     match ask(context, &mut screen, &mut view, panel).await? {
-                        Asked::Answered(lines) => view.show(lines),
-                        Asked::Failed => {}
-                        Asked::Ended(status) => return status,
+                        QueryOutcome::Answered(lines) => view.show(lines),
+                        QueryOutcome::Failed => {}
+                        QueryOutcome::Quit(status) => return status,
                     }
                 }
             }
             let begun = Instant::now();
-            let how = self.how(context);
-            let look = async |store: &mut Store| Sample::look(store, &how).await;
-            match ask(context, &mut screen, &mut view, look).await? {
-                Asked::Answered(sample) => view.update(sample),
-                Asked::Failed => {}
-                Asked::Ended(status) => return status,
+            let options = self.options(context);
+            let fetch = async |store: &mut Store| Sample::fetch(store, &options).await;
+            match ask(context, &mut screen, &mut view, fetch).await? {
+                QueryOutcome::Answered(sample) => view.update(sample),
+                QueryOutcome::Failed => {}
+                QueryOutcome::Quit(status) => return status,
             }
             took = begun.elapsed();
             count += 1;
@@ -155,22 +153,21 @@ impl Watch {
     }
 }
 
-/// What became of a question.
-enum Asked<T> {
+enum QueryOutcome<T> {
     Answered(T),
-    /// The screen says why: the server may come back, and somebody is looking.
+    /// The error is shown on the screen and watching continues, because the server may come back.
     Failed,
-    /// Nobody waits for the answer any more.
-    Ended(Result<ExitStatus>),
+    /// The user quit before the answer arrived.
+    Quit(Result<ExitStatus>),
 }
 
-/// Asks the database something; the keys work meanwhile, except the one that would ask as well.
+/// Runs a query while still handling keys, except the key that would start another query.
 async fn ask<T>(
     context: &mut Context<'_>,
     screen: &mut Screen,
     view: &mut View,
     question: impl AsyncFnOnce(&mut Store) -> Result<T>,
-) -> Result<Asked<T>> {
+) -> Result<QueryOutcome<T>> {
     let connect = context.store.limits().connect;
     let progress = context.store.progress();
     let status = {
@@ -179,10 +176,10 @@ async fn ask<T>(
         loop {
             let key = tokio::select! {
                 answer = &mut answer => return Ok(match answer {
-                    Ok(answer) => Asked::Answered(answer),
+                    Ok(answer) => QueryOutcome::Answered(answer),
                     Err(error) => {
                         view.trouble = Some(error.with_causes());
-                        Asked::Failed
+                        QueryOutcome::Failed
                     }
                 }),
                 key = screen.key() => key,
@@ -194,9 +191,9 @@ async fn ask<T>(
             screen.draw(&view.lines(screen.size()))?;
         }
     };
-    // What is dropped here goes on at the server otherwise. Somebody waits for the terminal, though.
-    cancel(&progress, connect.min(PARTING), &progress.backends()).await;
-    Ok(Asked::Ended(status))
+    // A dropped query would keep running on the server. Cancel it, but don't keep the user waiting for long.
+    cancel(&progress, connect.min(CANCEL_TIMEOUT), &progress.backends()).await;
+    Ok(QueryOutcome::Quit(status))
 }
 
 fn end(key: Key) -> Option<Result<ExitStatus>> {

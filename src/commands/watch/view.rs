@@ -1,5 +1,4 @@
-//! The screen as lines: that of `overview`, and below it what can be gone into. Knows samples and the size of the terminal, and
-//! draws nothing.
+//! Lays out the live screen as lines: the overview, followed by selectable items. Drawing happens elsewhere.
 
 use std::time::Duration;
 
@@ -19,21 +18,20 @@ use crate::store::service::streams::Blocked;
 use crate::ui::{Key, Line};
 use crate::view::Layout;
 
-/// What can be gone into.
+/// An item that the user can select and open.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Item {
-    /// What blocks there: a stream may do so in several places.
-    Stream(Place),
+    /// One blocked lane. A stream can be blocked in several.
+    Stream(LaneId),
     /// The dead letters of one reason.
     Reason(FailureReason),
-    /// An operation.
     Operation(Uuid),
 }
 
-/// Where rows of a stream wait for one another.
+/// Identifies a lane, within which the rows of a stream wait for one another.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Place {
-    /// The stream, or the message that stands alone.
+pub(super) struct LaneId {
+    /// The stream id, or the message id if there is no stream.
     pub id: Uuid,
     /// The work table, as the schema names it.
     pub table: String,
@@ -41,86 +39,68 @@ pub(super) struct Place {
     pub perspective: String,
 }
 
-impl Place {
+impl LaneId {
     fn of(lane: &Blocked) -> Self {
         let (_, table, _, perspective, head) = lane.place.clone();
         Self { id: lane.stream_id().unwrap_or(head), table, perspective }
     }
 }
 
-/// What is on the screen.
 pub(super) struct View {
     /// Server and database.
     pub place: String,
-    /// The database's name.
     pub database: String,
-    /// How reports for people look here.
     pub layout: Layout,
-    /// How often it looks.
     pub every: Duration,
     sample: Sample,
-    before: Option<Sample>,
     /// Why there is no newer sample.
     pub trouble: Option<String>,
     chosen: Option<Item>,
-    /// The commands for what was gone into, and how far they are scrolled.
+    /// The lines of the open panel and its scroll offset.
     panel: Option<(Vec<String>, usize)>,
 }
 
-/// What a key comes to.
+/// What the caller must do after a key press.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Wish {
+pub(super) enum KeyAction {
     Nothing,
-    /// The commands that act on this.
+    /// Open the panel of commands for this item.
     Commands(Item),
 }
 
 impl View {
-    /// The first sample. Nothing is chosen yet, so that a low terminal begins at the top.
+    /// Starts with nothing selected, so that a short terminal shows the top of the screen.
     pub fn new(target: &ConnectTarget, layout: Layout, every: Duration, sample: Sample) -> Self {
         let (place, database) = (target.to_string(), target.database.value.clone());
-        Self {
-            place,
-            database,
-            layout,
-            every,
-            sample,
-            before: None,
-            trouble: None,
-            chosen: None,
-            panel: None,
-        }
+        Self { place, database, layout, every, sample, trouble: None, chosen: None, panel: None }
     }
 
-    /// The next one.
     pub fn update(&mut self, sample: Sample) {
-        self.before = Some(std::mem::replace(&mut self.sample, sample));
+        self.sample = sample.after(Some(&self.sample));
         self.trouble = None;
         self.keep_choice();
     }
 
-    /// Shows what was asked for.
     pub fn show(&mut self, panel: Vec<String>) {
         self.panel = Some((panel, 0));
     }
 
-    /// Moves about.
-    pub fn press(&mut self, key: Key) -> Wish {
+    pub fn press(&mut self, key: Key) -> KeyAction {
         match (key, &mut self.panel) {
             (Key::Up, Some((_, top))) => *top = top.saturating_sub(1),
             (Key::Down, Some((lines, top))) => *top = (*top + 1).min(lines.len().saturating_sub(1)),
             (Key::Back, panel) => *panel = None,
             (Key::Up, None) => self.step(-1),
             (Key::Down, None) => self.step(1),
-            (Key::Enter, None) => return self.chosen.clone().map_or(Wish::Nothing, Wish::Commands),
+            (Key::Enter, None) => return self.chosen.clone().map_or(KeyAction::Nothing, KeyAction::Commands),
             _ => {}
         }
-        Wish::Nothing
+        KeyAction::Nothing
     }
 
     fn items(&self) -> Vec<Item> {
         let vitals = &self.sample.vitals;
-        let streams = vitals.lanes().iter().map(|lane| Item::Stream(Place::of(lane)));
+        let streams = vitals.lanes().iter().map(|lane| Item::Stream(LaneId::of(lane)));
         let reasons = self.reasons().into_iter().map(|(reason, _)| Item::Reason(reason));
         let operations = self.sample.operations.iter().flatten().map(|one| Item::Operation(one.operation_id));
         streams.chain(reasons).chain(operations).collect()
@@ -131,7 +111,7 @@ impl View {
         totals.map(DeadLetterTotals::unrecovered_by_reason).unwrap_or_default()
     }
 
-    /// What was chosen stays so while it is there, wherever it moves to.
+    /// Keeps the selection on its item wherever that moves. If the item is gone, selects the first.
     fn keep_choice(&mut self) {
         let items = self.items();
         if self.chosen.as_ref().is_some_and(|chosen| !items.contains(chosen)) {
@@ -139,7 +119,7 @@ impl View {
         }
     }
 
-    /// Above the first item nothing is chosen.
+    /// Moves the selection. Moving above the first item clears it.
     fn step(&mut self, by: isize) {
         let items = self.items();
         let at = items.iter().position(|item| self.chosen.as_ref() == Some(item));
@@ -147,7 +127,7 @@ impl View {
         self.chosen = next.checked_sub(1).and_then(|next| items.into_iter().nth(next));
     }
 
-    /// The lines that fit, the chosen one among them.
+    /// The lines that fit the terminal, scrolled to keep the selection visible.
     pub fn lines(&self, (columns, rows): (usize, usize)) -> Vec<Line> {
         let head = self.head();
         let body = match &self.panel {
@@ -159,7 +139,7 @@ impl View {
         };
         let place = body.iter().position(|line: &Line| line.chosen).unwrap_or(0);
         let room = rows.saturating_sub(head.len()).max(1);
-        // On a terminal of a few rows the head goes first.
+        // On a very short terminal, the header is dropped first.
         let head = head.into_iter().take(rows.saturating_sub(room));
         let above = (place + 1).saturating_sub(room);
         head.chain(body.into_iter().skip(above)).take(rows).collect()
@@ -173,7 +153,7 @@ impl View {
             None => "up, down: choose, enter: its commands, q: quit",
         };
         let every = humantime::format_duration(self.every);
-        // The place comes last, where it may be cut.
+        // The server and database come last because they may be truncated.
         let mut lines = vec![Line::plain(format!("{clock} UTC, every {every}  {keys}  {}", self.place))];
         if let Some(trouble) = &self.trouble {
             lines.push(Line::bold(format!("as of {clock}; no newer sample: {trouble}")));
@@ -186,9 +166,10 @@ impl View {
         let layout = Layout { width: Some(columns), now: vitals.now, ..self.layout.clone() };
         let overview = screen(vitals, &self.database, &layout);
         let mut lines: Vec<Line> = overview.lines().map(Line::coloured).collect();
-        let around = vitals.around.iter().flat_map(|around| around.told(&vitals.service));
-        let told = self.rates().into_iter().chain(around);
-        lines.extend(told.flat_map(|text| crate::view::wrap(&text, columns)).map(Line::plain));
+        let circumstances =
+            vitals.circumstances.iter().flat_map(|circumstances| circumstances.told(&vitals.service));
+        let notes = self.rates().into_iter().chain(circumstances);
+        lines.extend(notes.flat_map(|text| crate::view::wrap(&text, columns)).map(Line::plain));
         let mut section = |title: &str, items: Vec<(Item, String)>| {
             if !items.is_empty() {
                 lines.push(Line::plain(""));
@@ -217,44 +198,43 @@ impl View {
         lines
     }
 
-    /// What came and went since the sample before.
+    /// The throughput since the previous sample.
     fn rates(&self) -> Option<String> {
         let tables = WorkTable::ALL.into_iter().filter_map(|table| {
             let (stored, taken) = self.rate(table.wh_name())?;
-            Some(format!("{} {stored} in and {taken} out", called(table.name())))
+            Some(format!("{} {stored} in and {taken} out", display_name(table.name())))
         });
         let died = self.rate("wh_dead_letters").map(|(stored, _)| format!("{stored} dead letters"));
         let rates: Vec<String> = tables.chain(died).collect();
         (!rates.is_empty()).then(|| format!("per second: {}", rates.join(", ")))
     }
 
-    /// Rows stored and taken away a second.
+    /// Rows inserted and deleted per second.
     #[allow(clippy::cast_precision_loss, reason = "a rate is shown with one digit after the point")]
     fn rate(&self, table: &str) -> Option<(String, String)> {
-        let before = self.before.as_ref()?;
-        let seconds = self.sample.vitals.now.since(before.vitals.now)?.as_secs_f64();
-        let flow = self.sample.flow(Some(before), table).filter(|_| seconds > 0.0)?;
+        let seconds = self.sample.vitals.now.since(self.sample.since?)?.as_secs_f64();
+        let flow = self.sample.flow(table).filter(|_| seconds > 0.0)?;
         let rate = |count: i64| format!("{:.1}", count as f64 / seconds);
         Some((rate(flow.stored), rate(flow.taken)))
     }
 
     fn stream(&self, lane: &Blocked, now: Instant) -> (Item, String) {
-        let place = Place::of(lane);
+        let place = LaneId::of(lane);
         let id = place.id;
         let cause = self.sample.vitals.cause(lane);
         let name = cause.as_ref().map_or("cannot be read", Cause::name);
         let stands = if cause.as_ref().is_some_and(Cause::stalls) { "stuck" } else { "waits" };
         let (table, since) = (table_of(lane), lane.place.0.ago(now));
-        (Item::Stream(place), format!("{id}  {stands}  {since}  {}: {name}", called(&table)))
+        (Item::Stream(place), format!("{id}  {stands}  {since}  {}: {name}", display_name(&table)))
     }
 }
 
-/// A work table as people call it.
-fn called(table: &str) -> &str {
+/// The display name of a work table.
+fn display_name(table: &str) -> &str {
     if table == WorkTable::Perspective.name() { "projections" } else { table }
 }
 
-/// The text in pieces of at most so many columns, so that a command is there as a whole.
+/// Hard-wraps text at `columns`, so that a command is never truncated.
 fn wrap(text: &str, columns: usize) -> Vec<String> {
     let mut pieces = vec![String::new()];
     let mut width = 0;

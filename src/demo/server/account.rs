@@ -1,5 +1,4 @@
-//! The OS user that the server runs as. PostgreSQL refuses to run as root, so root hands the work to another user.
-//! Knows users and folder rights, nothing of the server.
+//! The OS user that the server runs as. PostgreSQL refuses to run as root, so root switches to another user.
 
 use std::fs;
 use std::io;
@@ -12,17 +11,13 @@ use nix::unistd::{Gid, Uid, User, chown};
 
 use crate::error::{Error, ExitStatus, Result};
 
-/// The user that server programs run as: ourselves, or when we are root the one that root drops to.
 #[derive(Clone, Copy, Debug)]
 pub struct Account {
     dropped: Option<(Uid, Gid)>,
 }
 
 impl Account {
-    /// Ourselves; as root the user `postgres`, or `nobody` where that does not exist.
-    ///
-    /// # Errors
-    /// [`ExitStatus::Unavailable`] when we are root and neither user exists.
+    /// The current user. For root, this is `postgres` or else `nobody`.
     pub fn for_server() -> Result<Self> {
         if !Uid::effective().is_root() {
             return Ok(Self { dropped: None });
@@ -47,11 +42,8 @@ impl Account {
         }
     }
 
-    /// Creates `folder` and its parents where missing, for this user alone, who then owns it.
-    ///
-    /// # Errors
-    /// The I/O error; [`io::ErrorKind::PermissionDenied`] where someone else owns it, who could put their own
-    /// server there.
+    /// Creates a private folder for this user. Fails if someone else owns it, because they could plant their own server
+    /// there.
     pub fn own_folder(&self, folder: &Path) -> io::Result<()> {
         fs::create_dir_all(folder)?;
         let owner = fs::symlink_metadata(folder)?;
@@ -63,10 +55,6 @@ impl Account {
         self.own(folder)
     }
 
-    /// Gives the file or folder at `path` to this user.
-    ///
-    /// # Errors
-    /// The I/O error.
     pub fn own(&self, path: &Path) -> io::Result<()> {
         match self.dropped {
             Some((uid, gid)) => chown(path, Some(uid), Some(gid)).map_err(io::Error::from),
@@ -74,7 +62,7 @@ impl Account {
         }
     }
 
-    /// Whether this user gets to `folder` through all folders above it. Ourselves: taken for granted.
+    /// Whether this user can traverse the path to `folder`. We assume that the current user can.
     pub fn can_reach(&self, folder: &Path) -> bool {
         let Some((uid, gid)) = self.dropped else { return true };
         folder.ancestors().skip(1).filter(|above| !above.as_os_str().is_empty()).all(|above| {

@@ -1,11 +1,11 @@
-//! Where PostgreSQL's server programs are on this machine. Knows folders, starts nothing.
+//! Locates PostgreSQL's server programs.
 
 use std::env;
 use std::path::{Path, PathBuf};
 
 use crate::error::{Error, ExitStatus, Result};
 
-/// Names a folder to look in before all others, and the only one when it is set.
+/// If set, only this folder is searched.
 const BIN_VARIABLE: &str = "WHIZBANG_PG_BIN";
 
 /// The major versions that this program supports, newest first: the order of preference.
@@ -18,10 +18,7 @@ pub struct Binaries {
 }
 
 impl Binaries {
-    /// As [`look`](Self::look), where they have to be there.
-    ///
-    /// # Errors
-    /// [`ExitStatus::Unavailable`] where there are none.
+    /// Like [`look`](Self::look), but fails if the programs are missing.
     pub fn find() -> Result<Self> {
         Self::look()?.ok_or_else(|| {
             Error::new(ExitStatus::Unavailable, "no PostgreSQL server programs (postgres, initdb) found")
@@ -31,11 +28,8 @@ impl Binaries {
         })
     }
 
-    /// Looks in `WHIZBANG_PG_BIN` alone where that is set, else in the `PATH` and the folders that packages use, newest version
-    /// first.
-    ///
-    /// # Errors
-    /// [`ExitStatus::Unavailable`] where `WHIZBANG_PG_BIN` names a folder without them.
+    /// Searches `PATH` and the usual package folders, newest version first. If `WHIZBANG_PG_BIN` is set, the programs
+    /// must be there.
     pub fn look() -> Result<Option<Self>> {
         let Some(folder) = env::var_os(BIN_VARIABLE).filter(|value| !value.is_empty()) else {
             let path = env::var_os("PATH").unwrap_or_default();
@@ -53,9 +47,9 @@ impl Binaries {
         })
     }
 
-    /// The programs in `folder`, or nothing where one of the two needed is missing.
+    /// Returns `None` unless `folder` has both `postgres` and `initdb`.
     ///
-    /// Where they are links, the folder that they lead to counts: `psql` and the rest are there.
+    /// Symlinks are followed, because `psql` and the other programs are next to the real files.
     pub fn in_folder(folder: &Path) -> Option<Self> {
         let complete = |folder: &Path| ["postgres", "initdb"].iter().all(|name| folder.join(name).is_file());
         if !complete(folder) {

@@ -16,10 +16,10 @@ use crate::error::{Error, ExitStatus, Result};
 
 /// Longest wait for a start: recovery after a crash on a busy machine takes some seconds.
 const START_LIMIT: Duration = Duration::from_secs(60);
-/// Names the socket file where there is no TCP port to share the number with.
+/// The number in the socket's name when TCP is off.
 const SOCKET_PORT: u16 = 5432;
 
-/// `initdb` into a folder that gets its final name when all is done, so that an interrupted one leaves no half.
+/// Runs `initdb` in a temporary folder and renames it, so that an interruption leaves no partial cluster.
 pub(super) fn initialise(binaries: &Binaries, account: Account, folder: &Path, durable: bool) -> Result<()> {
     let data = data_dir(folder);
     if data.is_dir() {
@@ -29,7 +29,7 @@ pub(super) fn initialise(binaries: &Binaries, account: Account, folder: &Path, d
     if partial.is_dir() {
         fs::remove_dir_all(&partial).map_err(|error| folder_error(folder, error))?;
     }
-    // The folder is ours alone before the password is in it.
+    // The folder is already private when the password is written.
     fs::write(&password, format!("{}{}", uuid::Uuid::now_v7().simple(), uuid::Uuid::now_v7().simple()))
         .and_then(|()| account.own(&password))
         .map_err(|error| folder_error(folder, error))?;
@@ -65,7 +65,7 @@ pub(super) fn launch(
         };
         let log = log_tail(folder);
         if log.contains("Address already in use") && ports > 0 {
-            // A free port may be taken by another before the server binds it.
+            // Another process may take a free port before the server binds it.
             ports -= 1;
         } else if log.contains("shared memory block") && log.contains("still in use") {
             // After a crash the server's other processes take a moment to notice it and to end.
@@ -118,7 +118,7 @@ fn attempt(
         .hint(format!("read {}", log_file(folder).display())))
 }
 
-/// A server program with an environment in which no PG* variable of ours changes what it does.
+/// Builds a command that our `PG*` variables cannot affect.
 fn program(binaries: &Binaries, account: Account, folder: &Path, name: &str) -> Command {
     let mut command = Command::new(binaries.program(name));
     command.env_clear().env("LC_ALL", "C").current_dir(folder);

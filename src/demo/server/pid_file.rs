@@ -1,4 +1,4 @@
-//! `postmaster.pid`: what a running server tells about itself (pid, port, socket folder, readiness).
+//! Reads a server's pid, port, socket folder and readiness from `postmaster.pid`.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -20,12 +20,12 @@ pub(super) struct PidFile {
 }
 
 impl PidFile {
-    /// Reads the file of `data`; nothing where it is missing or not yet complete.
+    /// Returns `None` if the file is missing or incomplete.
     pub fn read(data: &Path) -> Option<Self> {
         Self::parse(&fs::read_to_string(data.join("postmaster.pid")).ok()?)
     }
 
-    /// As [`PidFile::read`], but nothing when the process is gone and the file was left behind.
+    /// Like [`PidFile::read`], but ignores a stale file whose process is gone.
     pub fn read_live(data: &Path) -> Option<Self> {
         Self::read(data).filter(|file| kill(file.pid, None) != Err(Errno::ESRCH))
     }

@@ -1,5 +1,5 @@
--- What the incident is told with: time-ordered ids, and the errors a .NET service reports.
--- All of these files run in one transaction, so now() is the same moment in each of them.
+-- Building blocks of the incident: time-ordered ids, and the errors that a .NET service reports. All these files run in
+-- one transaction, so now() is the same in each.
 
 -- A UUIDv7 of the moment `at`; the same seed gives the same random part.
 CREATE FUNCTION pg_temp.id_at(at timestamptz, seed text) RETURNS uuid LANGUAGE sql IMMUTABLE AS $$
@@ -21,12 +21,11 @@ CREATE FUNCTION pg_temp.envelope(id uuid, payload jsonb, sender uuid, sequence b
         || CASE WHEN scope IS NULL THEN '{}' ELSE jsonb_build_object('sc', jsonb_build_object('v', jsonb_build_object('Sc', scope))) END))
 $$;
 
--- The type of the envelope of a message.
 CREATE FUNCTION pg_temp.envelope_type(message_type text) RETURNS text LANGUAGE sql IMMUTABLE AS $$
     SELECT format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', message_type)
 $$;
 
--- Gives the inbox rows that came in since their other half, without which nobody claims them (facts §1.3).
+-- Adds the missing state rows for new inbox rows, which cannot be claimed without them (facts §1.3).
 CREATE FUNCTION pg_temp.complete_inbox() RETURNS void LANGUAGE sql AS $$
     INSERT INTO wh_inbox_state (message_id, stream_id, received_at, priority, is_event, partition_number)
     SELECT message_id, stream_id, received_at, priority, is_event, compute_partition(stream_id)

@@ -1,6 +1,6 @@
--- What waits: about 5,000 rows in the three work tables, most of them untouched.
+-- The backlog: about 5,000 rows in the three work tables, most of them untouched.
 
--- In the order of their times, in which they are published too (facts §4).
+-- Insert in time order, which is also the publishing order (facts §4).
 INSERT INTO wh_outbox (message_id, destination, message_type, envelope_type, event_data, metadata, scope, stream_id, partition_number,
                        is_event, status, created_at)
 SELECT event_id, NULL, event_type, pg_temp.envelope_type(event_type), body, metadata, scope, stream_id, compute_partition(stream_id),
@@ -19,7 +19,7 @@ FROM events JOIN (VALUES (3, 'shop.payments', 'Shop.Payments.Contracts.CapturePa
 WHERE n <= 172
 ORDER BY 12, 1;
 
--- Nine messages an order from other services; tracking news of carriers belong to no tenant.
+-- Nine messages per order from other services. Carriers' tracking updates have no tenant.
 CREATE TEMP TABLE arrival ON COMMIT DROP AS
 SELECT n, j, stream_id, handler, type, message_id, at, sender, sequence, sent.scope, metadata,
        pg_temp.envelope(message_id, payload, sender, sequence, at - interval '200 milliseconds', 'shop.orders', stream_id, sent.scope) AS body

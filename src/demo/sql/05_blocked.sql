@@ -49,7 +49,7 @@ SET instance_id = i.instance_id, claimed_at = now() - interval '13 minutes', lea
 FROM events AS e, instance AS i
 WHERE w.event_id = e.event_id AND w.perspective_name = 'OrderSummaryProjection' AND e.n = 121 AND e.v = 8 AND i.name = 'vanished';
 
--- Inbox rows that fail: they block nothing. Most retry, six are at the cap, three went past it without a word.
+-- Failing inbox rows, which block nothing. Most retry, six are at the cap, and three passed it silently.
 UPDATE wh_inbox_state AS w SET attempts = CASE WHEN a.n % 28 = 5 THEN 10 + a.n % 5 ELSE 1 + a.n % 6 END
 FROM arrival AS a WHERE w.message_id = a.message_id AND a.j = 3 AND (a.n % 28 = 5 OR a.n % 3 = 0);
 SELECT process_inbox_failures(
@@ -62,7 +62,7 @@ UPDATE wh_inbox_state AS w SET attempts = 16, instance_id = i.instance_id, lease
 FROM arrival AS a, instance AS i
 WHERE w.message_id = a.message_id AND a.j = 5 AND a.n IN (18, 87, 144) AND i.name = 'vanished';
 
--- Two projection items that have failed as often as they may (facts §1.4).
+-- Two projection items that have reached the failure limit (facts §1.4).
 UPDATE wh_perspective_events AS w
 SET attempts = 23, failures = 10, status = 32769, failure_reason = 99, error = pg_temp.failure(99, ''), claimed_at = now() - interval '4 minutes',
     scheduled_for = now() - interval '5 seconds'

@@ -19,7 +19,7 @@ FROM (VALUES (173, 'wh_inbox', 3, 11), (174, 'wh_inbox', 3, 11), (175, 'wh_outbo
              (196, 'wh_outbox', 5, 10), (197, 'wh_inbox', 7, 11), (198, 'wh_outbox', 5, 10), (199, 'wh_outbox', 5, 10))
     AS old (n, source_table, reason, attempts) JOIN orders AS o USING (n);
 
--- The message of each: the last event of the order for recent ones, else one from its middle.
+-- Recent dead letters use the order's last event. Older ones use an event from the middle.
 ALTER TABLE death ADD message_id uuid, ADD dead_letter_id uuid, ADD worker uuid;
 UPDATE death AS d
 SET message_id = CASE d.source_table
@@ -30,7 +30,7 @@ SET message_id = CASE d.source_table
     worker = CASE WHEN d.n <= 172 THEN (SELECT instance_id FROM instance WHERE name = CASE WHEN d.n % 2 = 0 THEN 'a' ELSE 'b' END)
                   ELSE pg_temp.id_at(d.at - interval '3 hours', 'pod of ' || d.generation) END;
 
--- The older ones left the work tables long ago: back for a moment, so that the service's own function moves them.
+-- The older messages left the work tables long ago. Reinsert them so that the service's own function can move them.
 INSERT INTO wh_outbox (message_id, message_type, envelope_type, event_data, metadata, scope, stream_id, partition_number, is_event, status, created_at)
 SELECT event_id, event_type, pg_temp.envelope_type(event_type), body, metadata, scope,
        CASE d.reason WHEN 11 THEN '00000000-0000-0000-0000-000000000000' ELSE stream_id END,
@@ -50,7 +50,7 @@ ON CONFLICT (message_id) DO NOTHING;
 UPDATE wh_message_deduplication AS m SET observation_count = 9
 FROM death AS d WHERE m.message_id = d.message_id AND d.reason = 18;
 
--- What came before the last message of a recent order went out.
+-- The earlier messages of each recent order were published.
 DELETE FROM wh_outbox AS w USING death AS d JOIN orders AS o USING (n)
 WHERE d.source_table = 'wh_outbox' AND d.n <= 172 AND w.stream_id = o.stream_id AND w.message_id <> d.message_id;
 
@@ -77,8 +77,8 @@ BEGIN
 END $$;
 SELECT pg_temp.die(d) FROM death AS d ORDER BY at;
 
--- What the service's recovery policy made of them: some are due later, others wait for a person. The newest dead letter of a
--- message counts the recoveries of the earlier ones, which are purged.
+-- Apply the service's recovery policy: some are due later, and others wait for a person. A message's newest dead letter
+-- counts the recoveries of its earlier, purged ones.
 UPDATE wh_dead_letters AS l SET recovery_attempts = CASE WHEN d.n > 172 THEN most ELSE 0 END
 FROM death AS d JOIN (VALUES (1, 3), (2, 3), (5, 1), (8, 3)) AS policy (reason, most) USING (reason)
 WHERE l.dead_letter_id = d.dead_letter_id;
@@ -106,11 +106,11 @@ SELECT ring_doorbells();
 INSERT INTO death SELECT n, source_table, reason, attempts, generation, at + interval '3 hours', message_id,
     pg_temp.id_at(at + interval '3 hours', 'second death'), worker FROM death WHERE n = 197;
 SELECT pg_temp.die(d), mark_dead_letter_holding(d.dead_letter_id) FROM death AS d WHERE n = 197 ORDER BY at DESC LIMIT 1;
--- Somebody has given up its first dead letter, which the service itself only holds (facts §1.9).
+-- An operator gave up that message's first dead letter, which the service would only hold (facts §1.9).
 UPDATE wh_dead_letters AS l SET recovery_status = 4, operator_disposition = 3, operator_actor = 'tomas'
 FROM death AS d WHERE l.dead_letter_id = d.dead_letter_id AND d.n = 197 AND l.operator_disposition = 2;
 
--- The two others were the probes of a canary campaign, which passed: the rest that is held for their error may follow.
+-- The other two were probes of a canary campaign. It passed, so the rest held for the same error may follow.
 INSERT INTO wh_dlq_probe_campaigns (fingerprint, generation, started_at, probe_ids, verdict, probes_succeeded, verdict_at, wave, wave_started_at)
 SELECT error_fingerprint, 'orders-1.42.0+8c1f2e7', now() - interval '52 minutes', array_agg(dead_letter_id), 1, count(*),
        now() - interval '21 minutes', 1, now() - interval '21 minutes'
@@ -118,7 +118,7 @@ FROM wh_dead_letters WHERE recovery_status = 3 GROUP BY error_fingerprint;
 UPDATE wh_dead_letters SET last_recovery_at = now() - interval '51 minutes', recovered_at = now() - interval '51 minutes'
 WHERE recovery_status = 3;
 
--- What people decided.
+-- Operator decisions.
 UPDATE wh_dead_letters AS l
 SET operator_disposition = disposition, operator_actor = actor, operator_notes = note,
     recovery_status = CASE disposition WHEN 3 THEN 4 ELSE 2 END, next_recovery_at = NULL

@@ -1,5 +1,4 @@
--- What an operator did before the tour begins: parked the invoice, with a record as the program writes it. And a colleague, who
--- may do the same.
+-- Before the tour begins, an operator parked the invoice and left the usual record. A colleague has the same rights.
 DO $$ BEGIN
     IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'hana') THEN CREATE ROLE hana LOGIN IN ROLE postgres; END IF;
 END $$;

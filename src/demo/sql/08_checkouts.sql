@@ -13,8 +13,8 @@ CREATE TABLE payments (
 CREATE INDEX ON payments (checkout_id);
 CREATE TABLE shipments (checkout_id uuid PRIMARY KEY, parcel text NOT NULL, shipped_at timestamptz NOT NULL);
 
--- What can become of a checkout: where it stands, what its log says (a minus: not done, or undone), and what the participants
--- have: units on hold, captures, parcels.
+-- The possible outcomes of a checkout: its state, its log (a minus means not done, or undone), and the participants'
+-- units on hold, captures and parcels.
 CREATE TEMP TABLE course ON COMMIT DROP AS
 SELECT * FROM (VALUES
     ('done',                'COMPLETED',           '{RESERVED,PAID,SHIPPED}'::text[], 2, 1, 1),
@@ -33,7 +33,8 @@ SELECT * FROM (VALUES
     ('released, yet held',  'FAILED',              '{RESERVED,-PAID,-RESERVED}', 2, 0, 0))
     AS c (course, state, log, units, captures, parcels);
 
--- Most go well within minutes, one in eleven is declined, and these had bad luck: when they began, and how long they moved.
+-- Most succeed within minutes, and one in eleven is declined. The unlucky ones are listed with their start and
+-- duration.
 CREATE TEMP TABLE checkout ON COMMIT DROP AS
 SELECT n, c.*, pg_temp.id_at(started_at, 'checkout ' || n) AS checkout_id, started_at, span,
        round((990 + pg_temp.pick('total' || n, 24000)) / 100.0, 2) AS total, CASE WHEN n % 3 = 0 THEN 'USD' ELSE 'EUR' END AS currency
@@ -57,7 +58,7 @@ JOIN course AS c ON c.course = coalesce(luck.course, CASE WHEN n % 11 = 4 THEN '
                      coalesce(moved, (70 + pg_temp.pick('span' || n, 400) + CASE WHEN n % 17 = 0 THEN 700 ELSE 0 END) * interval '1 second')
                          AS span) AS time;
 
--- What has happened so far: the newest are still on their way.
+-- The log so far. The newest checkouts are still running.
 CREATE TEMP TABLE checkout_log ON COMMIT DROP AS
 SELECT c.n, c.checkout_id, ordinal, ltrim(entry, '-') AS step, entry NOT LIKE '-%' AS done, at
 FROM checkout AS c, unnest(log) WITH ORDINALITY AS l (entry, ordinal),
@@ -72,7 +73,7 @@ SELECT checkout_id, CASE WHEN started_at + span < now() THEN state ELSE (ARRAY['
        CASE WHEN started_at + span < now() THEN started_at + span ELSE coalesce(last, started_at) END
 FROM checkout AS c, LATERAL (SELECT count(*)::integer AS steps, max(at) AS last FROM checkout_log AS l WHERE l.n = c.n) AS so_far;
 
--- The participants know more than the log of the saga where an answer was lost.
+-- If a reply was lost, the participants know more than the saga's log.
 INSERT INTO stock_holds
 SELECT c.checkout_id, units, reserved.at, (SELECT at FROM checkout_log AS l WHERE l.n = c.n AND step = 'RESERVED' AND NOT done)
 FROM checkout AS c JOIN checkout_log AS reserved ON reserved.n = c.n AND reserved.step = 'RESERVED' AND reserved.done;

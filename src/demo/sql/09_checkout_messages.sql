@@ -17,7 +17,7 @@ INSERT INTO wh_event_body (event_id, event_data, metadata)
 SELECT event_id, jsonb_build_object('checkoutId', stream_id, 'total', jsonb_build_object('amount', total, 'currency', currency)), '{}'
 FROM wh_event_store JOIN checkout ON stream_id = checkout_id;
 
--- What has not gone through: a command to a participant, or an answer of one.
+-- Undelivered commands to participants, and their undelivered replies.
 CREATE TEMP TABLE unsettled ON COMMIT DROP AS
 SELECT n, checkout_id, course, sent_at, m.source_table, type, receiver, attempts, reason, dies_after, message_id, sender,
        pg_temp.envelope(message_id, jsonb_build_object('checkoutId', checkout_id, 'total', jsonb_build_object('amount', total, 'currency', currency)),

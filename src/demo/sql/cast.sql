@@ -1,4 +1,4 @@
--- Whom the tour is about: the row that an operator parked, and the newest dead letter of the outbox. And what was done last.
+-- The ids that the tour uses: the parked row, the newest outbox dead letter, and the latest operation.
 SELECT parked.message_id AS parked_message, parked.stream_id AS parked_stream, dead.dead_letter_id AS dead_letter,
        (SELECT operation_id FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1) AS last_operation
 FROM (SELECT i.message_id, i.stream_id

@@ -1,4 +1,4 @@
--- The work that was claimed, in that order: whether it failed before, with what, and whether it came back from the dead letters.
+-- For each claimed row, in order: whether it failed before, its error, and whether it was replayed.
 -- $1 ids, $2 table
 SELECT work.id, work.status & 32768 <> 0 AS failed_before, letter.dead_letter_id IS NOT NULL AS replayed,
        COALESCE(work.error, letter.error_text) AS error,

@@ -5,33 +5,31 @@ use std::collections::BTreeMap;
 use super::{Measured, State, Unit};
 use crate::domain::tools::instant::Instant;
 
-/// How a check stood when somebody acknowledged it.
+/// A snapshot of a check at the time it was acknowledged.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Acknowledged {
-    /// Its state then.
     pub state: State,
     /// Its known numbers at that time, by label.
     pub numbers: BTreeMap<String, f64>,
-    /// When.
     pub at: Instant,
-    /// Until when it is silenced.
     pub until: Instant,
 }
 
 impl Acknowledged {
-    /// Whether it still silences the check in its present state.
+    /// Whether the acknowledgement still silences the check.
     pub fn holds(&self, now: Instant, state: State, measured: &[Measured]) -> bool {
         now < self.until && state <= self.state && !measured.iter().any(|one| self.got_worse(now, one))
     }
 
-    /// Whether a number is farther on the wrong side than it was. Ages grow by themselves, so an age is worse only
-    /// where something is older than the oldest of that time.
+    /// Whether a value is further out of range than when it was acknowledged.
+    ///
+    /// Ages grow anyway, so an age is only worse if it has grown by more than the elapsed time.
     fn got_worse(&self, now: Instant, measured: &Measured) -> bool {
         let Some(number) = measured.value.number() else { return false };
         let elapsed = now.since(self.at).unwrap_or_default().as_secs_f64();
         let (number, slack) = match measured.unit {
             Unit::Count => (number, 0.0),
-            // Ages are whole seconds, so the two of them may differ by one.
+            // Ages are whole seconds, so allow one second for rounding.
             Unit::Age => (number - elapsed, 1.0),
         };
         let then = self.numbers.get(&measured.label);
@@ -65,7 +63,7 @@ mod tests {
     }
 
     #[test]
-    fn it_holds_while_nothing_gets_worse() {
+    fn an_acknowledgement_holds_while_nothing_gets_worse() {
         assert!(holds(Unit::Count, 10.0, 10.0, 60));
         assert!(holds(Unit::Count, 10.0, 7.0, 60));
         assert!(!holds(Unit::Count, 10.0, 11.0, 60));
@@ -74,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn it_ends_at_its_time() {
+    fn an_acknowledgement_expires() {
         assert!(holds(Unit::Count, 10.0, 10.0, 3599));
         assert!(!holds(Unit::Count, 10.0, 10.0, 3600));
     }

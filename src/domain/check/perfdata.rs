@@ -1,11 +1,11 @@
-//! Performance data, and text that may stand before it: `'label'=value[UOM];[warn];[crit];[min];[max]`.
+//! Performance data, `'label'=value[UOM];[warn];[crit];[min];[max]`, and the text before it.
 
 use std::fmt::Write;
 
 use super::{Measured, Range};
 use crate::domain::tools::text::escape_terminal;
 
-/// The performance data of numbers, one after another. What is not known is `U`; nothing counted is below 0.
+/// Formats measurements as performance data. An unknown value is `U`, and the minimum is always 0.
 pub fn perfdata(measured: &[Measured]) -> String {
     let mut text = String::new();
     for Measured { label, unit, value, thresholds } in measured {
@@ -13,7 +13,7 @@ pub fn perfdata(measured: &[Measured]) -> String {
         let (warning, critical) = (range(&thresholds.warning), range(&thresholds.critical));
         let separator = if text.is_empty() { "" } else { " " };
         let label = plain(label).replace('=', "-").replace('\'', "''");
-        // The number is written out: no exponent, no thousands.
+        // No exponent and no thousands separator.
         let value = match value.number() {
             Some(number) => format!("{number}{}", unit.uom()),
             None => "U".to_owned(),
@@ -23,7 +23,7 @@ pub fn perfdata(measured: &[Measured]) -> String {
     text
 }
 
-/// Text on one line, and without the bar after which a monitoring system reads performance data.
+/// Puts text on one line and replaces `|`, which would start the performance data.
 pub fn plain(text: &str) -> String {
     escape_terminal(text).replace('|', "\u{a6}")
 }

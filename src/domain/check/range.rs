@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-/// A range with what it says about values: alert outside of it or, with `@`, inside. Both ends belong to it.
+/// An inclusive range. Values outside it alert, or with `@` values inside it.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Range {
     start: f64,
@@ -13,7 +13,6 @@ pub struct Range {
 }
 
 impl Range {
-    /// Whether this value alerts.
     pub fn alerts(&self, value: f64) -> bool {
         self.inside == (value >= self.start && value <= self.end)
     }
@@ -29,7 +28,7 @@ impl Range {
         }
     }
 
-    /// How far a value is on the wrong side; `None` where it does not alert. For telling whether it got worse.
+    /// How far a value is past the threshold, or `None` if it does not alert.
     pub fn distance(&self, value: f64) -> Option<f64> {
         self.alerts(value).then(|| match self.inside {
             false => (self.start - value).max(value - self.end),
@@ -75,7 +74,7 @@ fn number(text: &str, empty: f64) -> Result<f64, String> {
         .ok_or_else(|| format!("'{text}' is not a number; {WRITE}"))
 }
 
-/// As it was written.
+/// Prints the original text.
 impl fmt::Display for Range {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.written)
@@ -110,14 +109,14 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_range_is_refused() {
+    fn invalid_ranges_are_refused() {
         for text in ["", "@", "x", "20:10", "1:2:3", "nan", "inf:", "1e3", "10%", "0x1", "~", "-"] {
             assert!(text.parse::<Range>().is_err(), "{text}");
         }
     }
 
     #[test]
-    fn further_on_the_wrong_side_is_farther() {
+    fn distance_grows_past_the_threshold() {
         assert_eq!(range("10").distance(10.0), None);
         assert!(range("10").distance(12.0) < range("10").distance(13.0));
         assert!(range("10:").distance(9.0) < range("10:").distance(2.0));

@@ -9,42 +9,35 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
-/// A row that waits no longer than this, for its claim or for the stamp of its event, is simply next; longer needs an
-/// explanation.
+/// How long a row may wait for a claim, or for its event's stamp, before that needs an explanation.
 const USUAL_WAIT: Duration = Duration::from_secs(60);
 /// The sink of collective events, whose items have no event of their own (facts §1.4).
 const COLLECTIVE: &str = "__collective__";
 
-/// Why a row does not move.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cause {
-    /// It waits for a time: a back-off, or a schedule that somebody set.
+    /// The row waits for a back-off or for a schedule that somebody set.
     RetryScheduled(Instant),
-    /// It waits for ever.
     Parked,
     /// An at-most-once occurrence of this schedule, parked by the service when it failed (facts §3.2).
     AtMostOnce(String),
-    /// An instance that is alive works on it.
+    /// A live instance is working on the row.
     LiveLease {
-        /// The instance.
         instance_id: Uuid,
-        /// Until when it may.
         expires: Instant,
     },
-    /// A lease that nobody will finish.
     DeadLease(DeadLease),
-    /// It could be claimed, and is not.
+    /// The row is claimable, but nobody claims it.
     Unclaimed(Unclaimed),
-    /// The instance that owns its stream stopped lately; the service removes that one, and frees the stream with it.
+    /// The stream's owner stopped recently. The service will remove that instance, which frees the stream.
     InstanceStopped {
-        /// The instance.
         instance_id: Uuid,
-        /// By when, at the latest.
+        /// The latest time at which the stream is freed.
         freed_by: Instant,
     },
-    /// Its event has no commit sequence yet: until then the service publishes neither it nor what is behind it.
+    /// The event has no commit sequence yet, so the service publishes neither this row nor its followers.
     AwaitsSequence {
-        /// Until when, at the latest.
+        /// The latest time at which the wait ends.
         until: Instant,
     },
     /// It waits for the coalesce worker, as it should.
@@ -62,27 +55,12 @@ pub enum Cause {
 /// A lease that nobody will finish.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DeadLease {
-    /// It still runs, but its instance is gone: nobody may claim until it runs out.
-    InstanceGone {
-        /// The instance.
-        instance_id: Uuid,
-        /// When it runs out.
-        expires: Instant,
-    },
-    /// It ran out, its instance is gone, and nobody has taken the row.
-    NotReclaimed {
-        /// The instance.
-        instance_id: Uuid,
-        /// When it ran out.
-        expired: Instant,
-    },
-    /// It ran out although its instance is alive: the work takes too long, or hangs.
-    InstanceAlive {
-        /// The instance.
-        instance_id: Uuid,
-        /// When it ran out.
-        expired: Instant,
-    },
+    /// The instance is gone, and nobody may claim the row until the lease expires.
+    InstanceGone { instance_id: Uuid, expires: Instant },
+    /// The lease expired and its instance is gone, but nobody has claimed the row.
+    NotReclaimed { instance_id: Uuid, expired: Instant },
+    /// The lease expired although its instance is alive: the work is too slow, or hangs.
+    InstanceAlive { instance_id: Uuid, expired: Instant },
 }
 
 /// Why a row that is free and due is not taken.
@@ -92,31 +70,24 @@ pub enum Unclaimed {
     NoInstance,
     /// Only the owner of the stream may take it.
     Owned {
-        /// The owner.
         instance_id: Uuid,
-        /// Whether it is alive; if not, nobody takes the row while it stays registered or connected, which it does for longer
-        /// than it should.
+        /// If false, the owner is dead but has stayed registered or connected for too long, which keeps others from the
+        /// row.
         live: bool,
     },
     /// No live instance owns its partition.
     NoPartitionOwner {
-        /// Who owned it last.
+        /// The last owner.
         instance_id: Option<Uuid>,
-        /// That one stopped a moment ago, so that others may still take over by themselves.
+        /// The last owner stopped just now, so another instance may still take over.
         lately: bool,
     },
     /// Another instance should have taken its partition over by now.
-    HandoverOverdue {
-        /// Who has it still.
-        instance_id: Option<Uuid>,
-        /// When that was to end.
-        deadline: Instant,
-    },
+    HandoverOverdue { instance_id: Option<Uuid>, deadline: Instant },
     /// These instances may take it and do not.
     NotTaken(Vec<Uuid>),
 }
 
-/// Why no claim will ever take a row, or none will ever finish it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NeverClaimable {
     /// Split inbox: no stream, while another instance owns any stream (facts §4).
@@ -130,21 +101,14 @@ pub enum NeverClaimable {
     /// A projection item whose event is not stamped yet: leased again and again without error.
     EventUnstamped,
     /// The projection's cursor on the stream is locked.
-    CursorLocked {
-        /// Until when.
-        until: Instant,
-    },
-    /// The projection's cursor on the stream is being set back.
+    CursorLocked { until: Instant },
+    /// The projection's cursor on the stream is being rewound.
     CursorRewinding,
-    /// Held by an instance with no end of the lease, which no claim takes for expired.
-    LeaseWithoutEnd {
-        /// The instance.
-        instance_id: Uuid,
-    },
+    /// The lease has no expiry, so no claim ever treats it as expired.
+    LeaseWithoutEnd { instance_id: Uuid },
 }
 
 impl Cause {
-    /// As a stable word.
     pub fn name(&self) -> &'static str {
         match self {
             Self::RetryScheduled(_) => "retry-scheduled",
@@ -176,7 +140,7 @@ impl Cause {
         }
     }
 
-    /// Whether the row moves by itself some day. One that does not stalls what waits behind it.
+    /// Whether the row will never move by itself, and so stalls its followers.
     pub fn stalls(&self) -> bool {
         match self {
             Self::Parked | Self::AtMostOnce(_) | Self::Unknown => true,
@@ -192,7 +156,7 @@ impl Cause {
         }
     }
 
-    /// Whether an instance that is alive may take the row now.
+    /// Whether a live instance may claim the row now.
     pub(super) fn is_claimable(&self) -> bool {
         match self {
             Self::NotBlocked | Self::DeadLease(DeadLease::NotReclaimed { .. }) => true,
@@ -207,7 +171,7 @@ impl Cause {
         !matches!(self, Self::NotBlocked | Self::LiveLease { .. } | Self::Coalescing(_))
     }
 
-    /// Whether claims pass the row over, so that an inbox runs past it.
+    /// Whether claims skip the row, so that later inbox rows overtake it.
     pub(super) fn passed_over(&self) -> bool {
         self.stalls() || matches!(self, Self::RetryScheduled(_))
     }
@@ -247,7 +211,7 @@ pub fn cause(facts: &RowFacts, around: &Circumstances) -> Cause {
     if let Some(at) = later {
         return scheduled(facts, at);
     }
-    // It is leased again and again meanwhile. The stamp takes a moment after the event is stored.
+    // Stamping follows shortly after the event is stored. Until then the row is leased repeatedly.
     if let Some(until) = facts.held_until.filter(|until| *until > around.now())
         && waits_long(row, around.now())
     {
@@ -255,13 +219,12 @@ pub fn cause(facts: &RowFacts, around: &Circumstances) -> Cause {
     }
     projection(facts, around)
         .map(Cause::NeverClaimable)
-        .or_else(|| leased(row, around).filter(|held| !is_for_want_of_instances(held, facts, around)))
+        .or_else(|| leased(row, around).filter(|held| !lacks_instances(held, facts, around)))
         .unwrap_or_else(|| unclaimed(facts, around))
 }
 
-/// Whether a lease of an instance that is gone is the smaller part of it: nobody is alive to take the row over, or nobody may
-/// for the sake of who owns the stream.
-fn is_for_want_of_instances(held: &Cause, facts: &RowFacts, around: &Circumstances) -> bool {
+/// Whether a dead lease is only a symptom: no instance is alive to take over, or the stream's ownership prevents it.
+fn lacks_instances(held: &Cause, facts: &RowFacts, around: &Circumstances) -> bool {
     match held {
         Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
             !around.anybody() && *expires != Instant::Infinity
@@ -358,7 +321,7 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
     }
 }
 
-/// Why a row is not taken whose partition has an owner of its own.
+/// Why a row is unclaimed when the partition map decides its owner.
 fn by_map(partition: PartitionOwner, claimers: Vec<Uuid>, around: &Circumstances) -> Unclaimed {
     let instance_id = partition.instance_id;
     match partition.handover_deadline.filter(|deadline| *deadline < around.now()) {
@@ -371,7 +334,7 @@ fn by_map(partition: PartitionOwner, claimers: Vec<Uuid>, around: &Circumstances
     }
 }
 
-/// Since when the row could have been claimed, and whether that is long ago.
+/// Whether the row has been due for longer than usual.
 fn waits_long(row: &WorkRow, now: Instant) -> bool {
     let due = row.scheduled_for.map_or(row.created_at, |time| time.max(row.created_at));
     now.since(due).is_some_and(|waited| waited > USUAL_WAIT)

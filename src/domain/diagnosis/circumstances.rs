@@ -1,4 +1,4 @@
-//! What surrounds a row: the instances, who owns its stream, its event, its cursor, its schedule, our park.
+//! The context of a row: instances, stream owner, event, cursor, schedule, and who parked it.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -9,45 +9,40 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
-/// After so long without a heartbeat nothing speaks for an instance any more, be it connected or not; where twice its own
-/// window is longer, after that (facts §1.7).
+/// After this long without a heartbeat an instance counts as dead, even if it is connected. Twice its liveness window
+/// applies instead if that is longer (facts §1.7).
 const SILENCE: Duration = Duration::from_secs(300);
-/// How often the service's maintenance comes (facts §6.11). It removes the instances that stopped and are still there.
+/// The interval of the service's maintenance, which removes stopped instances (facts §6.11).
 const MAINTENANCE: Duration = Duration::from_secs(600);
 
-/// What holds for all rows of a service at one moment.
+/// A snapshot of the state that all rows of a service share.
 #[derive(Clone, Debug, Default)]
 pub struct Circumstances {
-    /// The server's clock; the service compares against the same.
+    /// The server's clock, which the service uses too.
     pub now: Option<Instant>,
-    /// The registered instances.
     pub instances: Vec<InstanceFacts>,
-    /// Instances that are alive and own a stream whose lease runs. Asked for only where it matters: an inbox row
-    /// without stream in a split inbox.
+    /// Live instances that hold an unexpired stream lease. Only fetched for a row without a stream in a split inbox.
     pub stream_holders: BTreeSet<Uuid>,
     /// Waiting inbox rows that nobody claims, and that keep instances from claiming others; the earliest few.
     pub hogs: Vec<Uuid>,
-    /// Outbox messages that wait until their events have a commit sequence, and with them all that is behind them in their
-    /// streams (facts §4).
+    /// Outbox messages whose events have no commit sequence yet. Their followers wait too (facts §4).
     pub unstamped: HeldBack,
     /// Outbox messages that should have been grouped with others and sent by now; found by the search for blocked streams.
     pub grouped: HeldBack,
-    /// Who owns the partitions, where a map says it; empty elsewhere.
+    /// The owners of the partitions. Empty if the service has no partition map.
     pub partitions: Vec<Partitions>,
     /// Whether an outbox row that waits to be grouped with others blocks what is behind it (facts §6.16).
     pub grouped_rows_block: bool,
-    /// Whether the inbox is split, and with it its test of ownership (facts §4).
+    /// Whether the inbox is split, which changes its ownership test (facts §4).
     pub split_inbox: bool,
     /// Whether projection items have a partition at all (facts §1.4).
     pub perspective_partitions: bool,
-    /// What a promotion needs.
     pub promotion: Promotion,
 }
 
-/// Outbox messages that the service holds back, for longer than it takes.
+/// Outbox messages that the service has held back for longer than usual.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct HeldBack {
-    /// How many.
     pub count: i64,
     /// The one that has waited longest.
     pub first: Option<Uuid>,
@@ -58,9 +53,8 @@ pub struct HeldBack {
 pub struct Partitions {
     /// The instance; `None` for those that nobody owns.
     pub instance_id: Option<Uuid>,
-    /// How many.
     pub count: i64,
-    /// The lowest of their numbers.
+    /// The lowest partition number.
     pub first: i32,
     /// How many of them another instance should have taken over by now.
     pub overdue: i64,
@@ -69,19 +63,17 @@ pub struct Partitions {
 /// Who owns the partition of one row by the service's map of partitions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct PartitionOwner {
-    /// The instance.
     pub instance_id: Option<Uuid>,
-    /// Until when another instance is to take it over, where one is.
+    /// The deadline of a pending handover to another instance.
     pub handover_deadline: Option<Instant>,
 }
 
 /// What a promotion needs besides its reason.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Promotion {
-    /// Nothing more.
     #[default]
     Ready,
-    /// The generation, which nothing in the schema tells.
+    /// The operator has to give the generation, because the schema does not reveal it.
     NeedsGeneration,
     /// It is impossible: the service keeps no dead letters (facts §0, era A).
     Impossible,
@@ -90,26 +82,21 @@ pub enum Promotion {
 /// A registered instance.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InstanceFacts {
-    /// Its id.
     pub instance_id: Uuid,
-    /// Where it runs.
     pub host_name: String,
     /// Alive, as the service itself judges (facts §1.7).
     pub live: bool,
-    /// When it started.
     pub started_at: Instant,
-    /// When it was last heard of.
     pub last_heartbeat_at: Instant,
-    /// For how long it may be silent, in seconds.
+    /// How long the instance may go without a heartbeat.
     pub liveness_window_seconds: i32,
 }
 
 /// Who owns a stream (facts §1.6).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Owner {
-    /// The instance.
     pub instance_id: Uuid,
-    /// Until when; never set before September 2026.
+    /// Never set before September 2026.
     pub lease_expiry: Option<Instant>,
     /// Has a session, registered or not.
     pub connected: bool,
@@ -118,7 +105,7 @@ pub struct Owner {
 /// The event of a projection item.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum EventState {
-    /// The row is no projection item, or one that needs no event.
+    /// The row is not a projection item, or needs no event.
     #[default]
     None,
     /// Stored and stamped.
@@ -132,28 +119,20 @@ pub enum EventState {
 /// The cursor of a projection on the stream (facts §1.5).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cursor {
-    /// Who locked it.
     pub lock_instance_id: Option<Uuid>,
-    /// Until when.
     pub lock_expiry: Option<Instant>,
-    /// Why.
     pub lock_reason: Option<String>,
     /// Bit 32: it has to go back and replay.
     pub rewinding: bool,
-    /// Since when it has to.
     pub rewind_flagged_at: Option<Instant>,
 }
 
 /// The schedule of an at-most-once occurrence and the run that failed (facts §1.13).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Occurrence {
-    /// Its key.
     pub schedule_key: Option<String>,
-    /// When the schedule fires next.
     pub next_fire_at: Option<Instant>,
-    /// When this occurrence fired.
     pub fired_at: Option<Instant>,
-    /// What the run failed with.
     pub run_error: Option<String>,
     /// Later occurrences of the schedule that wait in the stream; `None` where not counted.
     pub later_occurrences: Option<i64>,
@@ -162,34 +141,26 @@ pub struct Occurrence {
 /// The operation of ours that parked a row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParkedBy {
-    /// The operation.
     pub operation_id: Uuid,
-    /// Who.
     pub actor: String,
-    /// Why.
     pub reason: String,
-    /// When.
     pub at: Instant,
 }
 
-/// A work row with what surrounds it.
+/// A work row with its context.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RowFacts {
-    /// The row.
     pub row: WorkRow,
     /// Whether its id is in another work table as well (facts §6.24), so that a command has to name the table.
     pub in_several_tables: bool,
-    /// When a projection item was leased; the other tables do not tell.
+    /// When a projection item was leased. The other tables do not record this.
     pub claimed_at: Option<Instant>,
-    /// Who owns its stream.
     pub owner: Option<Owner>,
-    /// Who owns its partition, where a map says that; then nothing else counts.
+    /// The owner in the partition map, if there is one. It overrides all other ownership.
     pub partition: Option<PartitionOwner>,
-    /// Until when, at the latest, an outbox message waits for its event to be stamped.
+    /// The deadline of an outbox message's wait for its event to be stamped.
     pub held_until: Option<Instant>,
-    /// Its event.
     pub event: EventState,
-    /// Its cursor.
     pub cursor: Option<Cursor>,
     /// Its schedule, for an at-most-once occurrence.
     pub occurrence: Option<Occurrence>,
@@ -198,17 +169,15 @@ pub struct RowFacts {
 }
 
 impl Circumstances {
-    /// The clock; the far past where none was given.
+    /// The server's time, or `-infinity` if it is not set.
     pub fn now(&self) -> Instant {
         self.now.unwrap_or(Instant::NegInfinity)
     }
 
-    /// A registered instance.
     pub fn instance(&self, id: Uuid) -> Option<&InstanceFacts> {
         self.instances.iter().find(|instance| instance.instance_id == id)
     }
 
-    /// Whether an instance is alive.
     pub fn live(&self, id: Uuid) -> bool {
         self.instance(id).is_some_and(|instance| instance.live)
     }
@@ -218,9 +187,10 @@ impl Circumstances {
         self.instances.iter().any(|instance| instance.live)
     }
 
-    /// By when the service removes an instance that stopped, and with it the leases and streams that it held; `None` where it
-    /// is alive, not registered, or nobody lives to remove it. Any instance does so that finds it silent, with its next
-    /// heartbeat as a rule, and with maintenance at the latest.
+    /// The latest time at which the service removes a stopped instance and frees its leases and streams.
+    ///
+    /// Any live instance does this, usually at its next heartbeat and otherwise during maintenance. Returns `None` if
+    /// the instance is alive or unregistered, or if none is alive to remove it.
     pub fn removal(&self, id: Uuid) -> Option<Instant> {
         let stopped = self.instance(id).filter(|instance| !instance.live)?;
         let others_since = self.living().map(|instance| instance.started_at).min()?;
@@ -229,21 +199,22 @@ impl Circumstances {
         Some(stopped.last_heartbeat_at.saturating_add(silent).max(others_since).saturating_add(MAINTENANCE))
     }
 
-    /// As [`removal`](Self::removal), as long as that lies ahead.
+    /// The [`removal`](Self::removal) time, if it is in the future.
     pub fn freed_by(&self, id: Uuid) -> Option<Instant> {
         self.removal(id).filter(|removal| *removal > self.now())
     }
 
-    /// The instances whose rows and streams need nobody on that account: those that are alive, and those that stopped and
-    /// whose work the service frees by itself, be it when an instance is alive again.
+    /// The instances that need no operator: live ones, and stopped ones whose work the service will free, if only once
+    /// an instance is running again.
     pub fn looked_after(&self) -> Vec<Uuid> {
         let anybody = self.anybody();
         let after = |one: &&InstanceFacts| one.live || !anybody || self.freed_by(one.instance_id).is_some();
         self.instances.iter().filter(after).map(|instance| instance.instance_id).collect()
     }
 
-    /// The instances whose claim would take the row, were it free and due (facts §4: owner of the partition
-    /// where a map names it, else owner of the stream, else share by rank).
+    /// The instances that would claim the row if it were free and due.
+    ///
+    /// The partition map decides first, then the stream's owner, then each instance's share by rank (facts §4).
     pub fn claimers(&self, facts: &RowFacts) -> Vec<Uuid> {
         if let Some(partition) = facts.partition {
             return partition.instance_id.filter(|owner| self.live(*owner)).into_iter().collect();
@@ -260,13 +231,14 @@ impl Circumstances {
         living.iter().enumerate().filter(|(rank, id)| claims(*rank, **id)).map(|(_, id)| *id).collect()
     }
 
-    /// How many instances claim: those that are alive.
+    /// The number of live instances.
     pub fn claiming(&self) -> i32 {
         i32::try_from(self.living().count()).unwrap_or(i32::MAX)
     }
 
-    /// What keeps inbox rows without stream from being claimed: `None` where nothing does; else the rank of the one
-    /// instance whose share is claimed all the same, because it alone owns streams (facts §4, era D).
+    /// Returns `Some` if inbox rows without a stream cannot be claimed (facts §4, era D).
+    ///
+    /// If only one instance owns streams, it still claims its share, and the inner value is its rank.
     pub fn hindrance(&self) -> Option<Option<usize>> {
         if !self.split_inbox || self.stream_holders.is_empty() {
             return None;
@@ -279,7 +251,7 @@ impl Circumstances {
         self.instances.iter().filter(|instance| instance.live)
     }
 
-    /// The instances that are alive, in the order of their ranks.
+    /// The live instances, by rank.
     fn ranked(&self) -> Vec<Uuid> {
         let mut living: Vec<Uuid> = self.living().map(|instance| instance.instance_id).collect();
         living.sort_unstable();

@@ -1,4 +1,4 @@
-//! One lane: its head, what stands behind it, and what to do.
+//! Diagnoses one lane: its head, its followers and the remedies.
 
 use uuid::Uuid;
 
@@ -11,25 +11,21 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
-/// Which lane: a work table, for projections with the perspective.
+/// A work table and, for projections, a perspective.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Lane {
-    /// The table.
     pub table: WorkTable,
     /// The perspective, for projections.
     pub perspective: Option<String>,
 }
 
-/// What is known of a lane.
 #[derive(Clone, Debug)]
 pub struct LaneFacts {
-    /// Which.
     pub lane: Lane,
     /// Its earliest rows and its earliest blocking rows, in any order.
     pub rows: Vec<RowFacts>,
-    /// How many there are.
     pub counts: Counts,
-    /// One of them that somebody asked for by its id.
+    /// The row that the operator asked about.
     pub asked: Option<Uuid>,
 }
 
@@ -42,15 +38,14 @@ pub struct Counts {
     pub blockers: i64,
     /// Unprocessed rows behind the head.
     pub followers: Option<i64>,
-    /// Of these, those that nothing but the head blocks: claimable as soon as it does not.
+    /// Followers that only the head blocks.
     pub freed: Option<i64>,
-    /// When the oldest of the followers came to be.
+    /// When the oldest follower was stored.
     pub oldest_follower_at: Option<Instant>,
     /// Unprocessed rows before the head, which it does not block.
     pub ahead: Option<i64>,
 }
 
-/// How a lane stands.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Standing {
     /// Its head keeps rows behind it from being claimed.
@@ -61,12 +56,11 @@ pub enum Standing {
     Waiting,
     /// Nothing is wrong.
     Moving,
-    /// It could not be looked at within the time limit.
+    /// The lane could not be examined within the time limit.
     Unknown,
 }
 
 impl Standing {
-    /// As a stable word.
     pub fn name(self) -> &'static str {
         match self {
             Self::Blocked => "blocked",
@@ -78,31 +72,25 @@ impl Standing {
     }
 }
 
-/// A lane explained.
 #[derive(Clone, Debug)]
 pub struct Diagnosed {
-    /// Which.
     pub lane: Lane,
-    /// How it stands.
     pub standing: Standing,
-    /// The row that the lane's state is about: its head, or else the first troubled row, or else the first;
-    /// with why it does not move.
+    /// The row that explains the lane's state, and its cause: the head, else the first troubled row, else the first
+    /// row.
     pub subject: Option<(RowFacts, Cause)>,
     /// Whether the subject is a head, so that rows behind it cannot be claimed.
     pub blocks: bool,
-    /// The blocking rows behind the head, the earliest of them.
+    /// The earliest blocking rows behind the head.
     pub further: Vec<(RowFacts, Cause)>,
-    /// How many rows there are.
     pub counts: Counts,
-    /// The whole in one sentence.
+    /// A one-sentence summary.
     pub verdict: String,
     /// Why the subject does not move, in one sentence.
     pub why: Option<String>,
-    /// How the row stands that somebody asked for, where it is not the subject.
+    /// The state of the requested row, if it is not the subject.
     pub asked: Option<String>,
-    /// What else to know.
     pub notes: Vec<String>,
-    /// What each remedy would do.
     pub remedies: Vec<Remedy>,
 }
 
@@ -111,12 +99,12 @@ impl Diagnosed {
     pub fn followers(&self) -> (i64, bool) {
         match self.counts.followers {
             Some(count) => (count, true),
-            // The further blockers stand behind the head in any case.
+            // At least the other blockers are behind the head.
             None => ((self.counts.blockers - 1).max(0), false),
         }
     }
 
-    /// Puts the remedy first that fits the cause and the verdict on the subject's error.
+    /// Moves the best remedy for the subject's cause and verdict to the front.
     pub fn advise(&mut self, verdict: Option<Verdict>) {
         if let Some((_, cause)) = &self.subject {
             by_use(&mut self.remedies, cause, verdict);
@@ -143,7 +131,7 @@ pub fn blocks(row: &WorkRow, around: &Circumstances) -> bool {
     }
 }
 
-/// Explains a lane. `service`: the one that the commands are about, where a read covers several.
+/// Explains a lane. Suggested commands name `service` if the read covers several.
 pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>) -> Diagnosed {
     let LaneFacts { lane, mut rows, mut counts, asked } = facts;
     rows.sort_by_key(|facts| order(&facts.row));
@@ -161,7 +149,7 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
     };
     let head = explained.iter().position(keeps_others);
     if let Some(head) = head.filter(|head| holds_back(&explained[*head].1)) {
-        // No count knows of it. It is among the earliest rows, so its place among these is its place in the stream.
+        // The counts do not cover this head. It is among the earliest rows, so its index is its position in the stream.
         let ahead = i64::try_from(head).unwrap_or(i64::MAX);
         counts.followers = counts.waiting.map(|waiting| (waiting - ahead - 1).max(0));
         counts.freed = counts.followers.filter(|_| counts.blockers == 0);
@@ -215,12 +203,12 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
     diagnosed
 }
 
-/// Whether the service publishes nothing of the stream that is behind a row with this cause, although nothing blocks its claim.
+/// Whether this cause keeps followers from being published, even though they can be claimed.
 fn holds_back(cause: &Cause) -> bool {
     matches!(cause, Cause::AwaitsSequence { .. })
 }
 
-/// The row that a lane without head is about: the first that needs attention, or else the first.
+/// Picks the subject of a lane without a head: the first row that needs attention, else the first row.
 fn troubled(explained: &[(RowFacts, Cause)]) -> Option<usize> {
     explained
         .iter()

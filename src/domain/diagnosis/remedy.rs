@@ -18,7 +18,7 @@ use crate::domain::work_row::WorkRow;
 pub struct Remedy {
     /// wait, retry, release, park or promote.
     pub name: &'static str,
-    /// What becomes of the message, and of those behind it.
+    /// The effect on the message and its followers.
     pub effect: String,
     /// Rows that become claimable; `None` where that is not known.
     pub claimable: Option<i64>,
@@ -34,7 +34,7 @@ impl Remedy {
         self.command.is_some() && self.claimable.is_none_or(|rows| rows > 0)
     }
 
-    /// Whether it changes anything for the better or the worse; what does not is no advice.
+    /// Whether the remedy has any effect. One that has none is not worth suggesting.
     pub fn does_something(&self) -> bool {
         self.command.is_some() || self.claimable != Some(0)
     }
@@ -46,14 +46,14 @@ pub(super) fn remedies(lane: &Diagnosed, around: &Circumstances, service: Option
     if !lane.blocks && !cause.needs_attention() {
         return Vec::new();
     }
-    let bench = Bench { lane, facts, cause, around, service };
+    let bench = RemedyInputs { lane, facts, cause, around, service };
     if facts.row.processed_at.is_some() || bench.healthy() {
         return vec![bench.wait()];
     }
     vec![bench.wait(), bench.retry(), bench.release(), bench.park(), bench.promote()]
 }
 
-/// Puts the remedy first that fits, and those last that do nothing.
+/// Sorts the best remedy first, and those without effect last.
 pub(super) fn by_use(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Verdict>) {
     let best = fitting(cause, verdict);
     let rank = |remedy: &Remedy| {
@@ -64,7 +64,7 @@ pub(super) fn by_use(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Ver
     remedies.sort_by_key(rank);
 }
 
-/// What mends the cause, where that is known; else what the verdict on the error asks for.
+/// The remedy for the cause if one is known, else the one that the error's verdict calls for.
 fn fitting(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
     match cause {
         Cause::NeverClaimable(NeverClaimable::StateMissing) => "retry",
@@ -86,7 +86,7 @@ fn fitting(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
 }
 
 /// What the remedies are worked out from.
-struct Bench<'a> {
+struct RemedyInputs<'a> {
     lane: &'a Diagnosed,
     facts: &'a RowFacts,
     cause: &'a Cause,
@@ -94,13 +94,14 @@ struct Bench<'a> {
     service: Option<&'a str>,
 }
 
-impl Bench<'_> {
-    /// That the message waits for the service alone: nothing speaks against itself, for it never failed and was tried once at
-    /// the most. One that was tried more often may be what ends the instances.
+impl RemedyInputs<'_> {
+    /// Whether only the service is at fault: the message never failed and was tried at most once.
+    ///
+    /// A message with more attempts may be what crashes the instances.
     fn healthy(&self) -> bool {
         let row = &self.facts.row;
         let of_instance = match self.cause {
-            // It is leased again and again until its event is stamped, which says nothing against it.
+            // Attempts mean nothing here: the row is leased repeatedly until its event is stamped.
             Cause::AwaitsSequence { .. } => return !row.status.is_failed(),
             Cause::InstanceStopped { .. }
             | Cause::Unclaimed(
@@ -122,12 +123,12 @@ impl Bench<'_> {
         if self.lane.blocks { (self.lane.counts.blockers - 1).max(0) } else { 0 }
     }
 
-    /// Followers that become claimable when the head blocks no more.
+    /// Followers that become claimable once the head stops blocking.
     fn freed(&self) -> Option<i64> {
         if self.lane.blocks { self.lane.counts.freed } else { Some(0) }
     }
 
-    /// What becomes of those behind it: `3 messages behind it can run; the others still wait for 2 more`.
+    /// Describes the effect on followers: `3 messages behind it can run; the others still wait for 2 more`.
     fn followers(&self) -> String {
         if !self.lane.blocks {
             return "nothing waits for it".to_owned();
@@ -144,7 +145,7 @@ impl Bench<'_> {
         }
     }
 
-    /// That no claim finishes the row whatever is done to its lease and schedule.
+    /// Whether the row can never finish, whatever is done to its lease and schedule.
     fn hopeless(&self) -> bool {
         match self.cause {
             Cause::NeverClaimable(never) => {
@@ -162,7 +163,7 @@ impl Bench<'_> {
         }
     }
 
-    /// That its next claim dead-letters the row before it runs, with the default cap.
+    /// Whether the next claim dead-letters the row without running it, assuming the default cap.
     fn spent(&self) -> bool {
         let row = &self.facts.row;
         self.around.promotion != Promotion::Impossible && at_cap(row)
@@ -176,7 +177,7 @@ impl Bench<'_> {
         )
     }
 
-    /// That neither a lease nor a schedule keeps the row from being claimed now.
+    /// Whether the row's lease and schedule allow a claim now.
     fn claimable_already(&self) -> bool {
         matches!(
             self.cause,
@@ -185,7 +186,7 @@ impl Bench<'_> {
         )
     }
 
-    /// That a live instance holds the row, which every verb refuses without `--steal`, whatever the cause.
+    /// Whether a live instance holds the row. Every verb then needs `--steal`, whatever the cause.
     fn worked_on(&self) -> bool {
         let row = &self.facts.row;
         row.leased(self.around.now()) && row.instance_id.is_some_and(|holder| self.around.live(holder))
@@ -328,7 +329,7 @@ impl Bench<'_> {
             (_, Some(_)) => "it runs now, perhaps a second time, though it must run only once",
             (_, None) => "it runs now",
         };
-        // What runs now runs only where there is anybody.
+        // Nothing runs unless an instance is alive.
         let runs = match self.around.anybody() {
             true => runs.to_owned(),
             false => runs.replace(" now", " once an instance is alive"),
@@ -379,7 +380,7 @@ impl Bench<'_> {
             WorkTable::Inbox => {
                 "it waits until somebody unparks it, and the others run past it; the service deletes an inbox message after some days".to_owned()
             }
-            // A row without a stream is an order of its own.
+            // A row without a stream has no followers.
             _ if self.facts.row.stream_id.is_none() => {
                 "it waits until somebody unparks it; nothing waits behind it".to_owned()
             }
@@ -422,7 +423,7 @@ fn are(count: i64) -> String {
     if count == 1 { "1 more is".to_owned() } else { format!("{count} more are") }
 }
 
-/// That a claim by a service with the default cap dead-letters the row.
+/// Whether a claim dead-letters the row, assuming the default cap.
 fn at_cap(row: &WorkRow) -> bool {
     tries_left(row.table, row.counter(), row.tries(), DEFAULT_MAX_ATTEMPTS) == 0
 }

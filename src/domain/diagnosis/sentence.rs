@@ -1,4 +1,4 @@
-//! The words: the verdict on a lane, why a message does not run, and what else to know.
+//! The wording of a diagnosis: verdict, cause and notes.
 
 use uuid::Uuid;
 
@@ -24,7 +24,7 @@ pub(super) fn messages(count: i64) -> String {
     if count == 1 { "1 message".to_owned() } else { format!("{count} messages") }
 }
 
-/// What a lease or a lock does: `runs out in 4m`, `never runs out`.
+/// Describes the expiry of a lease or lock: `runs out in 4m`, `never runs out`.
 pub(super) fn runs_out(expires: Instant, now: Instant) -> String {
     match expires {
         Instant::Infinity => "never runs out".to_owned(),
@@ -32,7 +32,7 @@ pub(super) fn runs_out(expires: Instant, now: Instant) -> String {
     }
 }
 
-/// The id with the type's own name: `0198.. (OrderPlaced)`.
+/// The id and the short type name: `0198.. (OrderPlaced)`.
 fn named(facts: &RowFacts) -> String {
     let id = facts.row.message_id;
     let name = facts.row.message_type.as_deref().map(|name| name.split(',').next().unwrap_or(name).trim());
@@ -42,7 +42,7 @@ fn named(facts: &RowFacts) -> String {
     }
 }
 
-/// The whole in one sentence: whether somebody is needed, and what happens otherwise.
+/// Says in one sentence whether an operator is needed, and what happens otherwise.
 pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
     let (name, now) = (lane_name(&lane.lane), around.now());
     let Some((facts, cause)) = &lane.subject else {
@@ -99,8 +99,7 @@ fn behind(lane: &Diagnosed, now: Instant) -> String {
     }
 }
 
-/// How the message that was asked for stands, where the lane's state is about another one. `first`: that one, where it keeps the
-/// asked one waiting.
+/// Describes the requested message when it is not the lane's subject. `first` is the subject, if that blocks it.
 pub(super) fn asked(facts: &RowFacts, cause: &Cause, first: Option<Uuid>, now: Instant) -> String {
     let (id, own) = (named(facts), phrase(facts, cause, now));
     match first {
@@ -197,7 +196,7 @@ fn unclaimed_phrase(unclaimed: &Unclaimed, now: Instant) -> String {
     }
 }
 
-/// Neither claimed before nor failed: its time is one that was planned.
+/// Whether the row was never claimed and never failed, so that its schedule is not a back-off.
 fn never_tried(facts: &RowFacts) -> bool {
     facts.row.attempts == 0 && facts.row.tries() == 0 && !facts.row.status.is_failed()
 }
@@ -223,7 +222,7 @@ fn never_phrase(never: &NeverClaimable, now: Instant) -> String {
     }
 }
 
-/// Why the message does not run, with whatever names the culprit.
+/// Explains why the message does not run, and names the culprit.
 pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> String {
     let (row, now) = (&facts.row, around.now());
     match cause {
@@ -433,7 +432,7 @@ fn list(ids: &[Uuid]) -> String {
     ids.join(", ")
 }
 
-/// What else to know about a lane. `explained`: its messages up to the one that keeps others waiting.
+/// Additional notes on a lane. `explained` holds its messages up to the head.
 pub(super) fn notes(
     explained: &[(RowFacts, Cause)],
     head: Option<usize>,

@@ -1,4 +1,4 @@
-//! What keeps messages of a whole service waiting although no stream is stuck, each as a sentence with its cure.
+//! Service-wide problems that delay messages although no stream is stuck, each described with its remedy.
 
 use std::time::Duration;
 
@@ -14,30 +14,31 @@ use crate::domain::work_row::WorkRow;
 /// Where to look for why messages are not grouped.
 pub(super) const LATE_GROUPING: &str = "look in the service's log for why its coalesce worker is late";
 
-/// How long after its time a message is still on its way to be grouped: the longest pause that the service makes between two
-/// tries. The search for blocked streams goes by the same.
+/// The grace period for grouping a due message, which is the service's longest pause between two tries. The search for
+/// blocked streams uses the same value.
 const GROUPED_WITHIN: Duration = Duration::from_secs(300);
 
-/// Whether the service should have grouped the message with others by now. One without a time is ready since it was stored.
+/// Whether the service should have grouped the message by now. An unscheduled message is due once it is stored.
 pub(super) fn late_to_be_grouped(row: &WorkRow, now: Instant) -> bool {
     let ready = row.scheduled_for.unwrap_or(row.created_at);
     row.coalesce_group.is_some() && now.since(ready).is_some_and(|late| late > GROUPED_WITHIN)
 }
 
 impl Circumstances {
-    /// The instances that stopped and whose work goes on by itself, each with what becomes of it.
+    /// Describes the stopped instances whose work will be taken over automatically.
     pub fn stopped(&self) -> Vec<String> {
         let told =
             |one: &InstanceFacts| Some(takeover(one.instance_id, self.freed_by(one.instance_id)?, self));
         self.instances.iter().filter_map(told).collect()
     }
 
-    /// What is to be said of the service as a whole.
+    /// All notes about the service as a whole.
     pub fn told(&self, service: &str) -> Vec<String> {
         self.stopped().into_iter().chain(self.hindrances(Some(service))).collect()
     }
 
-    /// What needs somebody although no stream shows it. `service`: its own, where a read covers several.
+    /// Problems that need an operator although no stream shows them. Commands name `service` if the read covers
+    /// several.
     pub fn hindrances(&self, service: Option<&str>) -> Vec<String> {
         let each = [self.starved(service), self.unstamped(), self.without_owner(), self.grouped()];
         each.into_iter().flatten().chain(self.overdue()).collect()
@@ -56,7 +57,7 @@ impl Circumstances {
         hidden.then(|| format!("{id} {}: {}", phrase(facts, &cause, now), why(facts, &cause, self)))
     }
 
-    /// That a message keeps the inbox from being claimed, and what helps.
+    /// Reports a message that keeps the inbox from being claimed.
     pub fn starved(&self, service: Option<&str>) -> Option<String> {
         let hog = self.hogs.first()?;
         Some(format!(
@@ -65,7 +66,7 @@ impl Circumstances {
         ))
     }
 
-    /// That messages wait for the commit sequence of their events, and where to look.
+    /// Reports messages that wait for their events' commit sequence.
     pub fn unstamped(&self) -> Option<String> {
         let HeldBack { count, first: Some(first) } = self.unstamped else { return None };
         let messages = match count {
@@ -77,7 +78,7 @@ impl Circumstances {
         ))
     }
 
-    /// That messages should have been grouped by now, and where to look.
+    /// Reports messages that should have been grouped by now.
     pub fn grouped(&self) -> Option<String> {
         let HeldBack { count, first: Some(first) } = self.grouped else { return None };
         let (messages, they) = match count {
@@ -89,9 +90,9 @@ impl Circumstances {
         ))
     }
 
-    /// That nobody takes the messages of some partitions, and what helps.
+    /// Reports partitions whose messages nobody claims.
     pub fn without_owner(&self) -> Option<String> {
-        // Where nobody is alive at all, that is what has to be said.
+        // If no instance is alive, that is the problem to report.
         let left = |owner: Uuid| !self.live(owner) && self.freed_by(owner).is_none();
         let orphans = self.partitions.iter().filter(|owned| owned.instance_id.is_none_or(left));
         let first = orphans.clone().map(|owned| owned.first).min().filter(|_| self.anybody())?;

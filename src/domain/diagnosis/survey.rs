@@ -1,59 +1,55 @@
-//! How many streams stand still, and what that asks of the person who looks. Programs are told of heads, of which a stream has
-//! one in each table and for each perspective; people of streams.
+//! Counts the streams that do not move, and those that need an operator.
+//!
+//! Output for people counts streams. Output for programs counts heads: a stream has one per table and perspective.
 
 use std::iter::Sum;
 
 /// How many lanes are blocked or stalled; each has one head. A row without stream is a lane of its own.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Survey {
-    /// All of them.
     pub lanes: i64,
-    /// Those in which a row keeps the rows behind it from being claimed.
+    /// Lanes in which a row keeps its followers from being claimed.
     pub blocked: i64,
-    /// Those that never move by themselves, whether or not they block.
+    /// Lanes that never move by themselves, whether or not they are blocked.
     pub stalled: i64,
-    /// How many streams these are.
     pub streams: Streams,
-    /// Something could not be looked at, so that there may be more.
+    /// The search was incomplete, so there may be more.
     pub partial: bool,
 }
 
-/// How many streams are blocked or stalled, each counted once, in however many tables it is. A row without stream counts as one.
+/// Counts blocked or stalled streams, each once across all tables. A row without a stream counts as one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Streams {
-    /// All of them.
     pub all: i64,
-    /// Those that need somebody, somewhere.
+    /// Streams with at least one lane that needs an operator.
     pub stuck: i64,
-    /// There may be more: very many are in several tables, and were not compared.
+    /// The counts are lower bounds: there were too many streams to compare across tables.
     pub more: bool,
 }
 
 impl Streams {
-    /// Those that need nobody: a time comes, a lease runs out, a cursor is set free.
+    /// Streams that resume without help, when a schedule is due, a lease expires or a cursor is unlocked.
     pub fn by_themselves(&self) -> i64 {
         self.all - self.stuck
     }
 }
 
-/// Of which streams it was asked.
+/// Which streams were surveyed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Asked {
-    /// Of every one.
+pub enum SurveyScope {
     All,
-    /// Of those that match a filter; others may be blocked.
+    /// Only streams that match a filter. Others may be blocked.
     Some,
 }
 
 impl Survey {
-    /// Those that need nobody: a time comes, a lease runs out, a cursor is set free.
+    /// Lanes that resume without help.
     pub fn by_themselves(&self) -> i64 {
         self.lanes - self.stalled
     }
 
-    /// `1 stream is stuck and needs you, 8 continue by themselves`. `anybody`: an instance is alive to go on with them; `asked`:
-    /// of all streams.
-    pub fn sentence(&self, anybody: bool, asked: Asked) -> String {
+    /// `1 stream is stuck and needs you, 8 continue by themselves`. `anybody` says whether an instance is alive.
+    pub fn sentence(&self, anybody: bool, asked: SurveyScope) -> String {
         let by_themselves = match (self.streams.by_themselves(), anybody) {
             (0, _) => None,
             (1, true) => Some("1 continues by itself".to_owned()),
@@ -63,11 +59,11 @@ impl Survey {
         };
         let stuck = match (self.streams.stuck, self.partial || self.streams.more) {
             (0, _) if self.partial => "no stream is known to be stuck".to_owned(),
-            (0, _) if self.lanes == 0 && asked == Asked::Some => {
+            (0, _) if self.lanes == 0 && asked == SurveyScope::Some => {
                 "no stuck or waiting stream matches".to_owned()
             }
             (0, _) if self.lanes == 0 => "no stream is stuck or waits".to_owned(),
-            (0, _) if asked == Asked::Some => "no matching stream is stuck".to_owned(),
+            (0, _) if asked == SurveyScope::Some => "no matching stream is stuck".to_owned(),
             (0, _) => "no stream is stuck".to_owned(),
             (1, false) => "1 stream is stuck and needs you".to_owned(),
             (1, true) => "at least 1 stream is stuck and needs you".to_owned(),
@@ -79,7 +75,6 @@ impl Survey {
     }
 }
 
-/// Of several services.
 impl Sum for Survey {
     fn sum<I: Iterator<Item = Self>>(surveys: I) -> Self {
         surveys.fold(Self::default(), |sum, survey| Self {
@@ -102,7 +97,7 @@ mod tests {
 
     fn said(streams: i64, stuck: i64, partial: bool, anybody: bool) -> String {
         let survey = of(streams, stuck);
-        Survey { partial, ..survey }.sentence(anybody, Asked::All)
+        Survey { partial, ..survey }.sentence(anybody, SurveyScope::All)
     }
 
     fn of(all: i64, stuck: i64) -> Survey {
@@ -121,8 +116,8 @@ mod tests {
 
     #[test]
     fn under_a_filter_nothing_is_said_of_the_other_streams() {
-        let sentence = Survey::default().sentence(true, Asked::Some);
-        let moving = of(1, 0).sentence(true, Asked::Some);
+        let sentence = Survey::default().sentence(true, SurveyScope::Some);
+        let moving = of(1, 0).sentence(true, SurveyScope::Some);
         assert_eq!(moving, "no matching stream is stuck, 1 continues by itself");
         assert_eq!(sentence, "no stuck or waiting stream matches");
     }

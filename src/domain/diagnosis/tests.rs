@@ -49,7 +49,7 @@ fn around() -> Circumstances {
     }
 }
 
-/// A row that came to be `minutes` ago and is free; its id grows with its time.
+/// An unleased row stored `minutes` ago. Newer rows have greater ids.
 fn row(table: WorkTable, minutes: u64) -> RowFacts {
     let id = Uuid::from_u128(0x1000 - u128::from(minutes));
     let perspective = table == WorkTable::Perspective;
@@ -64,7 +64,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
             handler_name: None,
             perspective_name: perspective.then(|| "Orders".to_owned()),
             event_id: perspective.then_some(id),
-            status: MessageStatus::STORED,
+            status: MessageStatus::from_bits(1),
             attempts: 0,
             failures: None,
             error: None,
@@ -183,7 +183,7 @@ fn each_cause_has_its_signs() {
 }
 
 #[test]
-fn an_event_has_a_moment_for_its_stamp() {
+fn an_unstamped_event_gets_a_grace_period() {
     let unstamped = |minutes| with(row(Perspective, minutes), |f| f.event = EventState::Unstamped);
     assert_eq!(name(&unstamped(0), &around()), "not-blocked");
     assert_eq!(name(&unstamped(2), &around()), "never-event-unstamped");
@@ -327,7 +327,7 @@ fn projections_go_by_the_event_not_by_time() {
 }
 
 #[test]
-fn what_was_not_counted_is_at_least_the_further_blockers() {
+fn other_blockers_are_a_lower_bound_for_uncounted_followers() {
     let head = with(row(Outbox, 8), |f| f.row.scheduled_for = Some(Instant::Infinity));
     let lane = lane(Outbox, vec![head], Counts { blockers: 4, ..Counts::default() });
     assert_eq!(lane.followers(), (3, false));
@@ -524,7 +524,7 @@ fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
 }
 
 #[test]
-fn what_a_live_instance_has_not_done_yet_is_not_called_a_refusal() {
+fn a_delay_by_a_live_instance_is_not_called_a_refusal() {
     let owned = with(row(Outbox, 5), |f| f.owner = owned_by(OWN, Some(ahead(5))));
     let free = row(Outbox, 5);
     for facts in [owned, free] {
@@ -554,7 +554,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
         let gone = InstanceFacts { liveness_window_seconds: window, ..last_heard_of(GONE, heartbeat) };
         Circumstances { instances: vec![instance(OWN, true), gone], ..around() }
     };
-    // Silent for 5 minutes it counts as stopped whatever speaks for it, and maintenance comes within 10.
+    // After 5 silent minutes an instance always counts as stopped, and maintenance runs within another 10.
     for (heartbeat, window, freed) in [
         (ago(1), 30, Some(ahead(14))),
         (ago(14), 150, Some(ahead(1))),
@@ -580,7 +580,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
         )
     );
     assert_eq!(lane.remedies[0].claimable, Some(3));
-    // What it worked on is freed with it.
+    // Removing the instance frees its leases.
     let lane = owned(&at(ago(6), 30), |f| {
         f.row.instance_id = Some(GONE);
         f.row.lease_expiry = Some(ago(1));
@@ -598,7 +598,7 @@ fn an_instance_that_has_just_started_has_its_time_to_remove_the_others() {
 }
 
 #[test]
-fn where_nobody_is_alive_the_service_is_to_be_started() {
+fn without_live_instances_the_advice_is_to_start_the_service() {
     let nobody = Circumstances { instances: vec![last_heard_of(GONE, ago(600))], ..around() };
     let leased = |f: &mut RowFacts| {
         f.row.instance_id = Some(GONE);
@@ -636,7 +636,7 @@ fn a_row_that_waits_to_be_grouped_blocks_where_the_era_says_so() {
         };
         let lane = diagnose(facts, &around, None);
         assert_eq!(lane.standing == Standing::Blocked, grouped_rows_block, "{}", lane.verdict);
-        // Its schedule is that of the group: there is nothing to park, and it goes on by itself.
+        // The schedule belongs to the group, so the row needs no parking and resumes by itself.
         let parks = lane.remedies.iter().any(|remedy| remedy.name == "park" && remedy.command.is_some());
         assert!(!grouped_rows_block || !parks, "{:?}", lane.remedies);
         assert!(!lane.verdict.contains("needs you"), "{}", lane.verdict);
@@ -644,7 +644,7 @@ fn a_row_that_waits_to_be_grouped_blocks_where_the_era_says_so() {
 }
 
 #[test]
-fn an_event_without_a_commit_sequence_keeps_back_what_is_behind_it() {
+fn an_event_without_a_commit_sequence_delays_its_followers() {
     let held = with(row(Outbox, 8), |f| {
         // A worker takes it again and again meanwhile.
         f.row.instance_id = Some(OWN);
@@ -659,7 +659,7 @@ fn an_event_without_a_commit_sequence_keeps_back_what_is_behind_it() {
     );
     assert_eq!((lane.standing, lane.followers()), (Standing::Blocked, (2, true)));
     assert_eq!(lane.subject.as_ref().unwrap().1.name(), "awaits-commit-sequence");
-    // The message is sound: nothing is to be done to it.
+    // The message is healthy and needs no remedy.
     assert_eq!(offered(&lane), ["wait"]);
     assert!(lane.remedies[0].effect.contains("2 messages behind it can run"), "{:?}", lane.remedies);
     let young = with(row(Outbox, 0), |f| f.held_until = Some(ahead(30)));
@@ -667,7 +667,7 @@ fn an_event_without_a_commit_sequence_keeps_back_what_is_behind_it() {
 }
 
 #[test]
-fn where_a_map_names_the_owner_of_a_partition_nobody_else_counts() {
+fn the_partition_map_overrides_other_ownership() {
     let named = |instance_id, handover_deadline| {
         let facts = with(row(Outbox, 5), |f| {
             f.owner = owned_by(OWN, Some(ahead(5)));
@@ -714,7 +714,7 @@ fn the_remedy_that_fits_the_verdict_on_the_error_comes_first() {
 }
 
 #[test]
-fn the_message_that_was_asked_for_is_spoken_of_where_it_is_not_the_first() {
+fn the_requested_message_is_described_when_it_is_not_first() {
     let head = with(row(Outbox, 8), |f| f.row.scheduled_for = Some(Instant::Infinity));
     let (first, asked) = (head.row.message_id, row(Outbox, 5));
     let id = asked.row.message_id;
@@ -735,7 +735,7 @@ fn the_message_that_was_asked_for_is_spoken_of_where_it_is_not_the_first() {
 }
 
 #[test]
-fn what_has_used_up_its_attempts_is_not_said_to_run_again() {
+fn no_retry_is_promised_after_the_last_attempt() {
     let spent = with(row(Outbox, 8), |f| f.row.attempts = 11);
     let facts = LaneFacts {
         lane: Lane { table: Outbox, perspective: None },

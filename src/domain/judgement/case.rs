@@ -1,54 +1,48 @@
-//! What is judged: an error with what is known around it.
+//! The input of a judgement.
 
 use super::{Limits, status};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::{self, ErrorSignature, signature, told};
 use crate::domain::tools::instant::Instant;
 
-/// Where the breaker of the dependency stands.
+/// The state of a dependency's circuit breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Breaker {
-    /// It lets everything through.
+    /// All calls pass.
     Closed,
-    /// It lets single calls through, to see.
+    /// Single trial calls pass.
     HalfOpen,
-    /// It lets nothing through; until when, where that is known.
+    /// No calls pass, until this time if it is known.
     Open(Option<Instant>),
 }
 
-/// An error with what is known around it. What is not known is `None`, and decides nothing.
+/// An error with its context. Unknown values are `None`, and decide nothing.
 #[derive(Clone, Debug)]
 pub struct Case<'a> {
     /// The message type; the perspective of a projection.
     pub message_type: Option<&'a str>,
-    /// The service's reason.
     pub reason: Option<FailureReason>,
     /// How often it was tried: claims of a work row, failures of a projection that counts them, attempts of a dead letter.
     pub attempts: Option<i32>,
-    /// The error text.
     pub error: Option<&'a str>,
     /// The HTTP-like status in it.
     pub status: Option<u16>,
     /// The exception types in it, the innermost first.
     pub exceptions: Vec<&'a str>,
-    /// Its signature.
     pub signature: Option<ErrorSignature>,
-    /// Whether the message has died of it.
+    /// Whether the message is dead-lettered.
     pub dead: bool,
-    /// Whether it may run once only, and has (facts §3.2).
+    /// Whether this is an at-most-once message that has already run (facts §3.2).
     pub once: bool,
-    /// How often other incarnations of the message were tried that ended with the same signature.
+    /// The attempts of other incarnations that ended with the same signature.
     pub before: i64,
-    /// When it is too late.
     pub deadline: Option<Instant>,
-    /// The breaker of what it calls.
     pub breaker: Option<Breaker>,
-    /// What the deadline is compared with.
     pub now: Instant,
 }
 
 impl<'a> Case<'a> {
-    /// A case of this error text, of which nothing else is known.
+    /// A case with only an error text.
     pub fn of(error: Option<&'a str>, now: Instant) -> Self {
         let error = error.filter(|text| !text.trim().is_empty());
         Self {
@@ -68,31 +62,33 @@ impl<'a> Case<'a> {
         }
     }
 
-    /// How often this message is counted as having failed with this error: its own tries, since a row keeps only its last
-    /// error, and those of its other incarnations that ended with the same signature. `None` where the error says nothing.
+    /// How often the message failed with this error, across incarnations. `None` if the error has no signature.
+    ///
+    /// A row keeps only its last error, so all its attempts count.
     pub fn seen(&self) -> Option<i64> {
         self.signature.map(|_| i64::from(self.attempts.unwrap_or(1).max(1)) + self.before)
     }
 
-    /// Whether there is anything to judge: a death, a reported failure, or so many claims without any report. A reason of
-    /// 99 is what a row begins with.
+    /// Whether there is anything to judge: a dead letter, a reported failure, or many claims without a report.
+    ///
+    /// Reason 99 is the column's default and does not count.
     pub(super) fn failed(&self, limits: Limits) -> bool {
         let reported = self.reason.is_some_and(|reason| reason != FailureReason::UNKNOWN);
         self.dead || self.error.is_some() || reported || self.used_up(limits)
     }
 
-    /// Whether it was tried as often as is enough for a transient error.
+    /// Whether the attempts allowed for a transient error are used up.
     pub(super) fn used_up(&self, limits: Limits) -> bool {
         self.attempts >= Some(limits.attempts)
     }
 
-    /// Which of these words its messages have, whatever the case.
+    /// Finds one of `words` in the exception messages, ignoring case.
     pub(super) fn says(&self, words: &[&'static str]) -> Option<&'static str> {
         let messages: Vec<String> = told(self.error?).into_iter().map(str::to_ascii_lowercase).collect();
         words.iter().copied().find(|words| messages.iter().any(|message| message.contains(words)))
     }
 
-    /// Whether one of its exceptions has one of these names; those with a dot are full ones.
+    /// Finds an exception with one of these names. A name with a dot is fully qualified.
     pub(super) fn threw(&self, names: &[&str]) -> Option<&'a str> {
         let is = |kind: &str| names.iter().any(|name| *name == kind || *name == simple(kind));
         self.exceptions.iter().copied().find(|kind| is(kind))

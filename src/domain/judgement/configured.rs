@@ -1,42 +1,35 @@
-//! The rules of the configuration: all conditions of one hold, and within a condition any of its values will do.
+//! Configured rules. A rule matches if all its conditions do, and a condition if any of its values does.
 
 use std::fmt;
 use std::str::FromStr;
 
 use super::case::simple;
 use super::rules::with_an_end;
-use super::{Case, Judgement, Limits, Tried, Verdict};
+use super::{Case, Judgement, Limits, TriedRule, Verdict};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorSignature;
 use crate::domain::tools::glob::Glob;
 
-/// A rule as somebody wrote it. A condition without values is none.
+/// A configured rule. Conditions without values are ignored.
 #[derive(Clone, Debug)]
 pub struct Rule {
-    /// Its name.
     pub name: String,
-    /// What it decides.
     pub verdict: Verdict,
     /// The message type, or the perspective of a projection.
     pub message_types: Vec<Glob>,
-    /// The service's reason.
     pub reasons: Vec<FailureReason>,
     /// The status in the error text.
     pub statuses: Vec<StatusCondition>,
     /// An exception type in the error text.
     pub exceptions: Vec<ExceptionName>,
-    /// A part of the error text.
     pub error_contains: Vec<String>,
-    /// What the error text matches.
     pub error_matches: Vec<Pattern>,
-    /// The signature of the error.
     pub signatures: Vec<ErrorSignature>,
 }
 
-/// A status, or a hundred of them: `402`, `4xx`.
+/// A status or a class of statuses: `402`, `4xx`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusCondition {
-    /// This one.
     One(u16),
     /// All that begin with this digit.
     Class(u16),
@@ -67,7 +60,7 @@ impl StatusCondition {
     }
 }
 
-/// The name of an exception type, with `*` and `?`; one without a dot is that of any namespace.
+/// A glob for an exception type. Without a dot it matches in any namespace.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExceptionName(Glob);
 
@@ -85,7 +78,7 @@ impl ExceptionName {
     }
 }
 
-/// A regular expression; it takes time in proportion to the text, whatever it is.
+/// A regular expression that always runs in linear time.
 #[derive(Clone, Debug)]
 pub struct Pattern(regex_lite::Regex);
 
@@ -104,7 +97,6 @@ impl fmt::Display for Pattern {
 }
 
 impl Rule {
-    /// Whether it has no condition at all.
     pub fn is_empty(&self) -> bool {
         self.message_types.is_empty()
             && self.reasons.is_empty()
@@ -115,7 +107,7 @@ impl Rule {
             && self.signatures.is_empty()
     }
 
-    pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> Tried {
+    pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> TriedRule {
         let different = self.different(case);
         let judgement = different.is_none().then(|| {
             let why = "all its conditions hold".to_owned();
@@ -127,10 +119,10 @@ impl Rule {
             Judgement { verdict, rule: self.name.clone(), why, attempts_used_up: case.used_up(limits) }
         });
         let about = different.map_or_else(String::new, |what| format!("another {what}"));
-        Tried { rule: self.name.clone(), configured: true, judgement, about }
+        TriedRule { rule: self.name.clone(), configured: true, judgement, about }
     }
 
-    /// The first condition that does not hold, by its key.
+    /// The key of the first condition that does not match.
     fn different(&self, case: &Case<'_>) -> Option<&'static str> {
         let text = |part: &dyn Fn(&str) -> bool| case.error.is_some_and(part);
         let conditions: [(&'static str, bool, bool); 7] = [

@@ -1,19 +1,17 @@
-//! The built-in rules, in their order: the first that holds decides.
+//! The built-in rules. The first match decides.
 
-use super::{Breaker, Case, Judgement, Limits, Tried, Verdict, wording};
+use super::{Breaker, Case, Judgement, Limits, TriedRule, Verdict, wording};
 use crate::domain::failure_reason::FailureReason as Reason;
 use crate::domain::tools::instant::Instant;
 
-/// A built-in rule.
 pub struct BuiltIn {
     /// Its name, which scripts may rely on.
     pub name: &'static str,
-    /// What it says, in a sentence without a full stop.
+    /// A one-sentence description without a full stop.
     pub doc: &'static str,
     holds: fn(&Case<'_>, Limits) -> Option<(Verdict, String)>,
 }
 
-/// All of them.
 pub static RULES: &[BuiltIn] = &[
     BuiltIn {
         name: "duplicate",
@@ -59,7 +57,7 @@ pub static RULES: &[BuiltIn] = &[
 ];
 
 impl BuiltIn {
-    pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> Tried {
+    pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> TriedRule {
         let rule = self.name.to_owned();
         let judgement = (self.holds)(case, limits).map(|(verdict, why)| Judgement {
             verdict,
@@ -67,7 +65,7 @@ impl BuiltIn {
             why,
             attempts_used_up: case.used_up(limits),
         });
-        Tried { rule, configured: false, judgement, about: self.doc.to_owned() }
+        TriedRule { rule, configured: false, judgement, about: self.doc.to_owned() }
     }
 }
 
@@ -126,9 +124,8 @@ const DUPLICATE: [&str; 4] = [
     "DuplicateRequestException",
     "UniqueConstraintException",
 ];
-/// SQLSTATEs, as PostgreSQL's messages begin, or their classes: a unique key that is there; data that no column takes; trouble
-/// of connection, load or concurrency, a server that stops or starts or has become a standby; a login, a right or a table that
-/// is missing.
+/// SQLSTATEs or their classes, as they appear at the start of PostgreSQL's messages. In order: a duplicate key; invalid
+/// data; trouble with connections, load, concurrency, a restart or a failover; a missing login, privilege or table.
 const UNIQUE_VIOLATION: &str = "23505";
 const UNREADABLE_STATES: [&str; 3] = ["22", "23502", "23514"];
 const TRANSIENT_STATES: [&str; 8] = ["08", "25006", "40001", "40P01", "53", "55P03", "57014", "57P0"];
@@ -207,7 +204,7 @@ fn tried(case: &Case<'_>, limits: Limits) -> String {
 }
 
 fn repeated(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    // What the other side says of its own state is no fault of the message, however often it was asked.
+    // These statuses describe the receiver's state, so repeats do not make the message poison.
     let seen = case.seen().filter(|_| !matches!(case.status, Some(404 | 409 | 410)))?;
     let often = seen >= i64::from(limits.same_error);
     often.then(|| {
@@ -241,7 +238,7 @@ fn unknown(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     Some((Verdict::Page, what.to_owned()))
 }
 
-/// Retry until the deadline, for a rule that says so; never what may run once only.
+/// Limits a retry verdict: it ends at the deadline, and never applies to an at-most-once message.
 pub(super) fn with_an_end(case: &Case<'_>, limits: Limits, why: String) -> (Verdict, String) {
     if case.once {
         return (Verdict::Probe, format!("{why}, but it may run once only"));
@@ -253,8 +250,7 @@ pub(super) fn with_an_end(case: &Case<'_>, limits: Limits, why: String) -> (Verd
     (Verdict::Retry, if case.used_up(limits) { why + &tried(case, limits) } else { why })
 }
 
-/// What says that it passes by itself. A status says more than the exception that carries it, and both say more than the
-/// reason.
+/// Finds evidence that the error is transient. The status outranks the exception, and both outrank the reason.
 fn passing(case: &Case<'_>) -> Option<String> {
     match case.status {
         Some(408 | 429 | 500..) => return case.status.map(|status| format!("status {status}")),
@@ -267,7 +263,7 @@ fn passing(case: &Case<'_>) -> Option<String> {
     thrown.or_else(|| case.says(wording::PASSING)).map(str::to_owned).or_else(reason)
 }
 
-/// The SQLSTATE that an error of PostgreSQL begins with, where it is one of these or of their classes.
+/// The SQLSTATE of a PostgreSQL error, if it matches one of these states or classes.
 fn sqlstate<'c>(case: &Case<'c>, states: &[&str]) -> Option<&'c str> {
     let error = case.error.filter(|_| case.threw(&["PostgresException"]).is_some())?;
     let at = error.rfind("PostgresException")?;

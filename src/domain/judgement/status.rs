@@ -2,7 +2,7 @@
 
 use crate::domain::signature::told;
 
-/// Reason phrases that tell that the number before them is a status.
+/// Reason phrases that mark the preceding number as a status.
 const PHRASES: [&str; 23] = [
     "bad request",
     "unauthorized",
@@ -29,7 +29,7 @@ const PHRASES: [&str; 23] = [
     "backend fetch failed",
 ];
 
-/// What may stand before a status, but for blanks, quotes and punctuation.
+/// Words that introduce a status, ignoring spaces, quotes and punctuation.
 const INTRODUCTIONS: [&str; 11] = [
     "status",
     "status code",
@@ -44,7 +44,7 @@ const INTRODUCTIONS: [&str; 11] = [
     "does not indicate success",
 ];
 
-/// The names of gRPC's codes, as the status that HTTP gives the same thing.
+/// gRPC codes and their HTTP equivalents.
 const GRPC: [(&str, u16); 13] = [
     ("unavailable", 503),
     ("deadlineexceeded", 504),
@@ -61,11 +61,12 @@ const GRPC: [(&str, u16); 13] = [
     ("internal", 500),
 ];
 
-/// Characters before a number that are looked at.
+/// How many characters before a number are examined.
 const BEFORE: usize = 40;
 
-/// The status of the innermost exception that names one, or else of any line that is no frame; 400 to 599. A number by
-/// itself is none: it stands behind such words as `status code`, or before its reason phrase.
+/// Finds a status from 400 to 599 in the innermost exception that has one, else in any line but a stack frame.
+///
+/// A number only counts after words such as `status code`, or before its reason phrase.
 pub(super) fn status(text: &str) -> Option<u16> {
     told(text).iter().find_map(|message| in_message(message))
 }

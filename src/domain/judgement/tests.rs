@@ -61,7 +61,7 @@ fn an_error_is_classified_as_the_lesson_on_sagas_does_it() {
 }
 
 #[test]
-fn what_follows_the_deadline_is_a_policy_of_the_type() {
+fn the_verdict_after_the_deadline_depends_on_the_type() {
     let judge = Judge {
         overrides: vec![Override {
             message_type: "Payments.*".parse().unwrap(),
@@ -84,7 +84,7 @@ fn what_follows_the_deadline_is_a_policy_of_the_type() {
 }
 
 #[test]
-fn attempts_that_are_used_up_turn_no_verdict() {
+fn exhausted_attempts_do_not_change_the_verdict() {
     let own = Rule { statuses: vec!["404".parse().unwrap()], ..rule(Verdict::Retry) };
     let judge = Judge { rules: vec![own], ..Judge::default() };
     for code in [503, 404] {
@@ -172,7 +172,7 @@ fn a_duplicate_is_never_poison() {
 }
 
 #[test]
-fn what_may_run_once_only_is_never_tried_again() {
+fn an_at_most_once_message_is_never_retried() {
     let own = Rule { statuses: vec!["404".parse().unwrap()], ..rule(Verdict::Retry) };
     let judge = Judge { rules: vec![own], ..Judge::default() };
     for (code, verdict) in [
@@ -189,7 +189,7 @@ fn what_may_run_once_only_is_never_tried_again() {
 }
 
 #[test]
-fn a_status_says_more_than_the_exception_around_it_and_the_reason() {
+fn a_status_outranks_the_exception_and_the_reason() {
     let text = status(422);
     decides(
         &Case { reason: Some(FailureReason::TRANSPORT_EXCEPTION), ..case(&text, 1) },
@@ -199,7 +199,7 @@ fn a_status_says_more_than_the_exception_around_it_and_the_reason() {
 }
 
 #[test]
-fn a_breaker_decides_only_with_what_is_known_of_it() {
+fn a_breaker_decides_only_on_known_state() {
     let text = status(503);
     let at = |seconds| Some(NOW.saturating_add(std::time::Duration::from_secs(seconds)));
     for (breaker, deadline, verdict, rule) in [
@@ -311,7 +311,7 @@ fn a_rule_that_says_retry_ends_at_the_deadline() {
 }
 
 #[test]
-fn rules_are_told_up_to_the_one_that_decides() {
+fn rules_are_listed_up_to_the_deciding_one() {
     let judge = Judge {
         rules: vec![Rule { statuses: vec!["404".parse().unwrap()], ..rule(Verdict::Page) }],
         ..Judge::default()
@@ -348,7 +348,7 @@ fn a_number_is_a_status_only_where_it_is_called_one() {
         ("status 50,3", None),
         ("status 500.25", None),
         ("boom\n   at Shop.Status(500) in /src/A.cs:line 404", None),
-        // The innermost one that names one.
+        // The innermost exception with a status wins.
         (
             "Shop.A: status 500\n ---> Shop.BException: status code 404\n   at A.B()\n   --- End of inner exception stack trace ---",
             Some(404),
@@ -360,7 +360,7 @@ fn a_number_is_a_status_only_where_it_is_called_one() {
 }
 
 #[test]
-fn every_verdict_reads_as_its_name_and_every_rule_has_one_of_its_own() {
+fn verdict_names_parse_and_rule_names_are_unique() {
     for verdict in Verdict::value_variants() {
         assert_eq!(verdict.name().parse(), Ok(*verdict));
     }
@@ -377,7 +377,7 @@ proptest! {
         let case = Case { reason: Some(FailureReason::from_i32(number)), before, dead: true, ..case(&text, attempts) };
         let judge = Judge::default();
         prop_assert!(judge.judge(&case).is_some());
-        // What is said to turn it turns it, and not earlier.
+        // The verdict changes at exactly the predicted count.
         if let Some(more) = judge.turns_at(&case) {
             let often = Case { before: case.before + more, ..case.clone() };
             prop_assert_ne!(judge.judge(&often), judge.judge(&case));

@@ -1,4 +1,4 @@
-//! What clients say in words where neither a status nor the type of the exception tells: parts of messages, in lower case.
+//! Lower-case message fragments that classify an error when neither its status nor its exception type does.
 
 /// The business said no.
 pub(super) const DECLINED: &[&str] = &[
@@ -12,10 +12,10 @@ pub(super) const DECLINED: &[&str] = &[
     "do_not_honor",
 ];
 
-/// The message is too large for its broker, and stays so.
+/// The message is too large for its broker, so retrying cannot help.
 pub(super) const TOO_LARGE: &[&str] = &["messagesizeexceeded"];
 
-/// Something around the message is missing, forbidden or broken: a queue, a right, a certificate, a part of the program.
+/// A queue, permission, certificate or component is missing, forbidden or broken.
 pub(super) const BROKEN: &[&str] = &[
     "messagingentitynotfound",
     "messagingentitydisabled",
@@ -30,7 +30,7 @@ pub(super) const BROKEN: &[&str] = &[
     "unable to resolve service for type",
 ];
 
-/// It passes by itself.
+/// Transient errors.
 pub(super) const PASSING: &[&str] = &[
     "timeout expired",
     "timed out",

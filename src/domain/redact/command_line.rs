@@ -1,21 +1,19 @@
-//! Takes secrets out of a command line and of connection addresses before they are recorded or shown.
-//!
-//! Knows how addresses and options are written; opens no connection and reads no environment.
+//! Redacts secrets from command lines and connection URLs before they are recorded or shown.
 
 use super::{REDACTED, Redactor};
 
-/// Options whose value is a connection address, or a DSN that is taken out whole if it cannot be read.
+/// Options that take a connection URL or DSN. A DSN that cannot be parsed is redacted whole.
 const ADDRESS_OPTIONS: [&str; 2] = ["--database-url", "--url"];
-/// Parameters of an address in which an `@` is usual; anywhere else it is taken for the end of a password.
+/// URL parameters that often contain `@`. Anywhere else, `@` is assumed to end a password.
 const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application_name"];
 
-/// What drivers call a password besides names that are sensitive anyway.
+/// Abbreviations that drivers use for a password.
 const SHORT_FOR_PASSWORD: [&str; 2] = ["pwd", "psw"];
 
-/// The arguments as they may be recorded.
+/// Makes arguments safe to record.
 ///
-/// Passwords in addresses go, values of options with a sensitive name (`--x-token VALUE`, `--x-token=VALUE`) and of
-/// assignments to one (`PGPASSWORD=..`, `customer.email=..` of `--where`).
+/// Redacts passwords in URLs, values of sensitive options (`--x-token VALUE`, `--x-token=VALUE`), and assignments to
+/// sensitive names (`PGPASSWORD=..`, or `customer.email=..` in `--where`).
 pub fn redact_argv(argv: &[String]) -> Vec<String> {
     let redactor = Redactor::default();
     let mut result = Vec::with_capacity(argv.len());
@@ -48,10 +46,10 @@ pub fn redact_argv(argv: &[String]) -> Vec<String> {
     result
 }
 
-/// A connection address without its password: `postgres://user:[redacted]@host/db`. Sensitive parameters behind
-/// `?` go as well, and a text that is no address (a DSN) goes whole where it mentions a password.
+/// Redacts a URL's password and sensitive parameters: `postgres://user:[redacted]@host/db`. A DSN that mentions a
+/// password is redacted whole.
 ///
-/// A password may hold any character, written as it is; what cannot be told apart from it goes with it.
+/// A password may contain any character unencoded, so anything that might be part of it is redacted too.
 pub fn redact_url(url: &str) -> String {
     if url.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('=')) {
         return redact_address(url);
@@ -77,7 +75,7 @@ fn redact_address(url: &str) -> String {
     let query: Vec<String> = query
         .split('&')
         .map(|parameter| match parameter.split_once('=') {
-            // An encoded name may be any name.
+            // An encoded name could hide a sensitive one.
             Some((key, _))
                 if redactor.is_sensitive(key)
                     || key.contains('%')
@@ -91,12 +89,12 @@ fn redact_address(url: &str) -> String {
     format!("{scheme}://{user}{place}?{}", query.join("&"))
 }
 
-/// Where the `@` behind user and password stands, if there is one.
+/// Finds the `@` that ends the user and password.
 fn end_of_user(rest: &str) -> Option<usize> {
     let last = rest.rfind('@')?;
     let authority = &rest[..rest.find(['/', '?', '#']).unwrap_or(rest.len())];
     if authority.contains('@') || last < authority.len() {
-        // A later one means that the password itself holds a slash or question mark, unencoded.
+        // A later `@` means that the password contains an unencoded slash or question mark.
         return Some(last);
     }
     let (place, query) = rest.split_once('?').unwrap_or((rest, ""));
@@ -117,7 +115,7 @@ fn option_value(redactor: &Redactor, option: &str, value: &str) -> String {
     if redactor.is_sensitive(option) { REDACTED.to_owned() } else { redact_url(value) }
 }
 
-/// Redacts the addresses among the words of a text, leaving the space as it is.
+/// Redacts the URLs in a text, preserving whitespace.
 fn redact_words(text: &str) -> String {
     if !text.contains("://") {
         return text.to_owned();
@@ -133,7 +131,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn the_password_of_an_address_goes_and_the_rest_stays() {
+    fn only_the_password_of_a_url_is_redacted() {
         for (url, expected) in [
             (
                 "postgres://ops:s3cret@db:5432/shop?sslmode=require",

@@ -1,8 +1,8 @@
-//! Which keys are sensitive. Knows how programmers join words in a key, and nothing of values.
+//! Recognizes sensitive keys in any naming convention.
 
 /// Up to this length a name must be a word of its own: `card` is part of `discard`, `ssn` of `classname`.
 const WORD_LENGTH: usize = 4;
-/// What short names are written together with, without a sign of where the word ends.
+/// Words that are often joined to a short name without a separator.
 const COMPANIONS: [&str; 22] = [
     "credit", "debit", "payment", "bank", "gift", "id", "user", "client", "customer", "employee", "member",
     "number", "num", "no", "nr", "holder", "data", "details", "info", "expiry", "hash", "value",
@@ -33,7 +33,7 @@ impl KeyRules {
         })
     }
 
-    /// Whether one of the names stands anywhere in a text that is no key.
+    /// Whether a sensitive name occurs anywhere in free text.
     pub(super) fn occur_in(&self, text: &str) -> bool {
         let lower = text.to_lowercase();
         self.names.iter().any(|name| lower.contains(name.as_str())) || {
@@ -53,7 +53,7 @@ fn is_word(word: &str, name: &str) -> bool {
     })
 }
 
-/// The words of a key in lower case: parted by what is no letter, and where a capital begins a word.
+/// Splits a key into lower-case words, at non-letters and at camel-case boundaries.
 pub(super) fn words(key: &str) -> Vec<String> {
     let chars: Vec<char> = key.chars().collect();
     let lower_at = |index: usize| chars.get(index).is_some_and(|c| c.is_lowercase());
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn words_that_only_look_alike_are_left() {
+    fn similar_words_are_not_redacted() {
         let rules = KeyRules::new(DEFAULT_KEYS);
         for key in [
             "",

@@ -1,5 +1,6 @@
-//! Which keys tell who a person is and how to reach them: names, postal addresses, phone numbers. Knows how .NET services name such
-//! keys, and what is named alike and has to be seen: products, events, types, tenants, hosts and queues.
+//! Recognizes the keys that .NET services use for names, postal addresses and phone numbers.
+//!
+//! Similar keys for products, events, types, tenants, hosts and queues must stay visible.
 
 use super::keys::words;
 
@@ -27,16 +28,16 @@ const PERSONS: [&str; 21] = [
     "user",
     "visitor",
 ];
-/// What an object about a person may be called besides: `customerDetails`.
+/// Suffixes for an object about a person: `customerDetails`.
 const ABOUT: [&str; 5] = ["data", "details", "info", "information", "profile"];
-/// What makes a name that of a person, as in `firstName` and `shippingName`.
+/// Prefixes that make a name personal: `firstName`, `shippingName`.
 const PARTS: [&str; 13] = [
     "first", "last", "sur", "fore", "given", "family", "middle", "maiden", "nick", "shipping", "billing",
     "delivery", "owner",
 ];
-/// What stands before a name and changes nothing: `customerFullName`.
+/// Qualifiers of a name that are ignored: `customerFullName`.
 const WHOLE: [&str; 4] = ["full", "display", "legal", "preferred"];
-/// Words for machines: `hostAddress` is no postal address, and has to be seen.
+/// Words for machines: `hostAddress` is not a postal address, and must stay visible.
 const MACHINES: [&str; 23] = [
     "base",
     "bind",
@@ -62,7 +63,7 @@ const MACHINES: [&str; 23] = [
     "service",
     "source",
 ];
-/// Words that follow each other in what is personal.
+/// Pairs of adjacent words that mark personal data.
 const PAIRS: [[&str; 2]; 13] = [
     ["zip", "code"],
     ["post", "code"],
@@ -78,14 +79,14 @@ const PAIRS: [[&str; 2]; 13] = [
     ["fax", "number"],
     ["tel", "number"],
 ];
-/// Words that are personal where nothing follows them: `customerMobile`, but not `mobileApp`.
+/// Words that are personal only at the end of a key: `customerMobile`, but not `mobileApp`.
 const LAST: [&str; 5] = ["addressee", "fax", "mobile", "tel", "zip"];
-/// What is only about a name, address or number: `addressId`.
+/// Suffixes that refer to personal data without revealing it: `addressId`.
 const HARMLESS: [&str; 4] = ["id", "ids", "type", "count"];
 /// Words that are often written together with the one before: `postcode`, `username`.
 const GLUED: [&str; 4] = ["name", "address", "code", "number"];
 
-/// Whether what stands under `key` is personal; `of_person`: the key is in an object about a person, where a `name` is one too.
+/// Whether `key` holds personal data. Inside an object about a person (`of_person`), a plain `name` does too.
 pub(super) fn matches(key: &str, of_person: bool) -> bool {
     let mut parts: Vec<String> = if of_person { vec!["person".to_owned()] } else { Vec::new() };
     parts.extend(words(key).iter().flat_map(|word| parted(singular(word))).map(str::to_owned));
@@ -100,7 +101,7 @@ pub(super) fn matches(key: &str, of_person: bool) -> bool {
         })
 }
 
-/// Whether an object or a list under `key` is about persons; `of_person`: what it stands in is.
+/// Whether the object or list under `key` describes people. `of_person` says whether its parent does.
 pub(super) fn is_about_person(key: &str, of_person: bool) -> bool {
     let words = words(key);
     let words: Vec<&str> = words.iter().map(|word| singular(word)).collect();
@@ -117,11 +118,11 @@ pub(super) fn occurs_in(text: &str) -> bool {
     keys().any(|key| matches(key, of_person))
 }
 
-/// Whether a name with these words before it is that of a person.
+/// Whether these preceding words make a name personal.
 fn is_persons(before: &[&str]) -> bool {
     match before.iter().rposition(|word| !WHOLE.contains(word)) {
         Some(at) => PERSONS.contains(&before[at]) || PARTS.contains(&before[at]),
-        // A `name` may be that of anything, a `fullName` hardly.
+        // Anything can have a `name`, but a `fullName` is almost always a person's.
         None => before.last() == Some(&"full"),
     }
 }
@@ -135,7 +136,7 @@ fn singular(word: &str) -> &str {
     }
 }
 
-/// The word, or the two of which it is made.
+/// Splits a compound such as `postcode` in two. Other words stay whole.
 fn parted(word: &str) -> impl Iterator<Item = &str> {
     let cut = GLUED.iter().find_map(|end| word.strip_suffix(end)).map_or(0, str::len);
     let (first, second) = word.split_at(cut);
@@ -195,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn what_on_call_people_need_is_left() {
+    fn operational_keys_stay_visible() {
         for key in [
             "",
             "name",

@@ -15,9 +15,8 @@ use crate::domain::tables::{SourceTable, WorkTable};
 pub struct Candidate {
     /// The dead letter, without its error text.
     pub letter: Rc<DeadLetter>,
-    /// Whose it is.
     pub owner: Owner,
-    /// By what evidence.
+    /// The evidence for `owner`.
     pub evidence: String,
     /// Schemas that have the same dead letter, unrecovered.
     pub copies: Vec<String>,
@@ -26,7 +25,7 @@ pub struct Candidate {
 }
 
 impl Candidate {
-    /// Whether its message comes back from it only when a person insists.
+    /// Whether replaying it takes an override.
     fn is_out_of_play(&self) -> bool {
         self.settled || given_up(&self.letter)
     }
@@ -35,12 +34,10 @@ impl Candidate {
 /// The dead letter that an id means.
 #[derive(Clone, Debug)]
 pub struct Choice {
-    /// The dead letter.
     pub chosen: Candidate,
-    /// Unrecovered ones of several source tables, when the id does not tell which is meant.
+    /// Unrecovered dead letters from different source tables that the id could equally mean.
     pub ambiguous: Vec<Rc<DeadLetter>>,
-    /// Other unrecovered ones from which the same message can go into the same table: by the service, or, when
-    /// they are held, once they are let go.
+    /// Other unrecovered dead letters that the service could put into the same table, now or once they are released.
     pub others: Vec<Candidate>,
     /// Other unrecovered ones that were given up, or settled in favour of a newer one.
     pub given_up: Vec<Rc<DeadLetter>>,
@@ -65,7 +62,7 @@ pub fn only_by_service(rules: RecoveryRules, letter: &DeadLetter) -> bool {
     rules.follows_message && replay_table(letter) == Some(WorkTable::Inbox)
 }
 
-/// Why another dead letter of the same message speaks against replaying this one.
+/// Why another dead letter of the same message conflicts with a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rivalry {
     /// The message can run from it as well.
@@ -74,7 +71,7 @@ pub enum Rivalry {
     RecoveredSince,
 }
 
-/// Whether the message of `letter` can run from `other` as well, or did since.
+/// Checks whether the message can also run from `other`, or has done so since `letter` died.
 pub fn rivalry(letter: &DeadLetter, other: &Candidate) -> Option<Rivalry> {
     let rival = &other.letter;
     let same_work = rival.source_id == letter.source_id && replay_table(rival) == replay_table(letter);
@@ -96,8 +93,9 @@ fn given_up(letter: &DeadLetter) -> bool {
         || letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
 }
 
-/// The dead letter that `named` means, as its own id or as a message id: the newest unrecovered one, else
-/// the newest. Those of other services are passed over where one of ours is there.
+/// Resolves a dead letter id or message id to the newest unrecovered dead letter, else the newest.
+///
+/// This service's dead letters take precedence over those of other services.
 pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate]) -> Option<Choice> {
     let of_table =
         |candidate: &&Candidate| table.is_none_or(|table| candidate.letter.source_table == table.wh_name());

@@ -1,21 +1,20 @@
-//! Who holds a dead letter, as the notes at it tell: each decision of a person leaves a line there.
+//! Finds who holds a dead letter from its notes, where each operator decision adds a line.
 
-/// What people leave in the notes who keep a message out of the way, between their name and the reason, and what it says.
+/// The markers between actor and reason in a note that holds a message, each with its wording in reports.
 const KEPT: [(&str, &str); 2] =
     [(": hold: ", "has held it since"), (": promote: ", "took it out of the way at")];
-/// What is left there where dead letters are held for a planned operation, which gives them back by itself.
+/// Marks a hold for a planned operation, which releases it automatically.
 const RESERVED: &str = ": reserved for operation ";
 
-/// Who keeps a message among the dead letters.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
-    /// Who it is, since when and why, as a sentence.
+    /// A sentence saying who holds the dead letter, since when and why.
     pub told: String,
-    /// Whether the message was only taken out of the way, to come back with others when its cause is mended.
+    /// The message was only promoted out of the way, to be replayed with others once the cause is fixed.
     pub promoted: bool,
 }
 
-/// Who holds it, by the notes; `None` where nobody does but an operation, which lets it go by itself.
+/// Reads the holder from the notes. A reservation by an operation does not count, because it ends by itself.
 pub fn held(notes: &str) -> Option<Holder> {
     let kept = |line: &str| KEPT.into_iter().find(|(mark, _)| line.contains(mark));
     let known = notes.lines().rev().find(|line| kept(line).is_some() || line.contains(RESERVED));

@@ -1,5 +1,5 @@
-//! Replay as rules: which dead letter an id means, whose it is, where in its stream it goes, what is lost,
-//! and what stands against it. Knows no database; [`crate::store::service::replay_facts`] brings the facts.
+//! The rules of replay: which dead letter an id means, who owns it, where it goes in its stream, what is lost, and the
+//! objections. [`crate::store::service::replay_facts`] supplies the facts.
 
 pub mod choice;
 pub mod facts;

@@ -1,8 +1,8 @@
-//! What stands against a replay, and what to know before it.
+//! Objections to a replay, and warnings about it.
 
 use super::choice::{Candidate, unrecovered};
 use super::facts::{Body, Details, Facts};
-use super::order::{Cursor, Ran};
+use super::order::{Cursor, LaterRan};
 use super::ownership::Owner;
 use super::placement::Place;
 use super::restore::Restoration;
@@ -15,14 +15,14 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::tools::instant::Instant;
 
-/// The flag for what may be another service's.
+/// Allows a dead letter that may belong to another service.
 pub const ASSUME_OWN: &str = "--assume-own";
-/// The flag for what may have run before.
+/// Allows a message that may have run before.
 pub const AGAIN: &str = "--again";
 /// The warning that the receiver may know the message's id.
 pub const MAY_BE_DROPPED: &str =
     "the receiver may ignore it: it drops an id that it saw before (within 30 days by default)";
-/// Redeliveries from which on the service's poison detector may act (facts §1.12).
+/// The number of redeliveries at which the service's poison detector may act (facts §1.12).
 const MANY_OBSERVATIONS: i32 = 3;
 
 /// What the judgement depends on besides the facts.
@@ -30,9 +30,8 @@ const MANY_OBSERVATIONS: i32 = 3;
 pub struct Rules {
     /// The database has several services, so that an unknown owner may be another one.
     pub several_services: bool,
-    /// Deaths with the same signature in the same generation from which on it takes `--again`.
+    /// This many deaths with one signature in one generation make `--again` necessary.
     pub max_incarnations: usize,
-    /// `--reset-observations`.
     pub reset_observations: bool,
     /// The server's time.
     pub now: Instant,
@@ -40,11 +39,11 @@ pub struct Rules {
     pub split_inbox: bool,
     /// The service's own recovery puts messages back, and stays linked to them (facts §3.1, era E).
     pub follows_message: bool,
-    /// A filter found it that does not ask for what people hold.
+    /// The dead letter was selected by a filter that did not ask for held ones.
     pub found_unasked: bool,
 }
 
-/// Everything that stands against it, the gravest first.
+/// All objections, the most serious first.
 pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
     let mut found: Vec<Objection> =
         [identity(facts), state(facts, rules), destination(facts, restoration, rules)]
@@ -60,7 +59,7 @@ pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec
     found
 }
 
-/// Which dead letter is meant.
+/// Objections about which dead letter is meant.
 fn identity(facts: &Facts) -> Vec<Objection> {
     let choice = &facts.choice;
     let letter = &choice.chosen.letter;
@@ -92,7 +91,7 @@ fn named(letter: &DeadLetter) -> String {
     format!("{} ({table}, {})", letter.dead_letter_id, letter.recovery_status)
 }
 
-/// Where the dead letter itself stands.
+/// Objections from the dead letter's own state.
 fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
     let letter = &facts.choice.chosen.letter;
     let where_to = facts.table.map_or("work table", WorkTable::name);
@@ -118,7 +117,7 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
         (_, Disposition::MARK_PERMANENTLY_FAILED) => {
             vec![Objection::unless("--override-disposition", "given-up", "an operator gave it up")]
         }
-        // Whether its message still waits, or has run, stands against it by itself.
+        // A message that still waits, or has run, gets a separate objection.
         (RecoveryStatus::RECOVERING, _) if rules.follows_message => Vec::new(),
         (RecoveryStatus::RECOVERING, _) => vec![Objection::new(
             "recovering",
@@ -134,7 +133,7 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
     }
 }
 
-/// What stands against a message that was put back before and is gone from its table, while nothing shows that it failed.
+/// The objection to a message that was replayed before and left its table without a sign of failure.
 pub fn has_run(table: Option<WorkTable>) -> Objection {
     let table = table.map_or("work table", WorkTable::name);
     let message = format!(
@@ -143,8 +142,10 @@ pub fn has_run(table: Option<WorkTable>) -> Objection {
     Objection::unless(AGAIN, "ran-since", message)
 }
 
-/// Whether its message was put back before and is gone, and nothing shows that it failed. Its status does not tell: a sweep of the
-/// service makes it pending while the message waits, and the service holds it then when its tries are used up (facts §7).
+/// Whether the message was replayed before and is gone without a sign of failure.
+///
+/// The status is no guide: a sweep resets it to pending while the message waits, and the service then holds the dead
+/// letter once its tries are used up (facts §7).
 fn was_put_back(facts: &Facts) -> bool {
     let (choice, details) = (&facts.choice, &facts.details);
     details.tried && !details.present && choice.newer.is_none() && choice.recovered_since.is_none()
@@ -157,7 +158,7 @@ const NEVER_STORED: [FailureReason; 4] = [
     FailureReason::STREAM_SEALED,
     FailureReason::STREAM_ARCHIVED,
 ];
-/// Whether it fits where it goes.
+/// Objections from the target table.
 fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
     let letter = &facts.choice.chosen.letter;
     let details = &facts.details;
@@ -219,14 +220,13 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
     found
 }
 
-/// Whose it is, and whose those are that would be given up along with it.
+/// Objections about who owns the dead letter, and those that would be given up with it.
 fn owner(facts: &Facts, rules: Rules) -> Vec<Objection> {
     let candidates = std::iter::once(&facts.choice.chosen).chain(&facts.choice.others);
     candidates.filter_map(|candidate| not_ours(candidate, rules.several_services)).take(1).collect()
 }
 
-/// What stands against letting this service run a dead letter, or settle it for good: it is another
-/// service's, or may be where the database has several.
+/// Objects to running or settling a dead letter that belongs to another service, or may if there are several.
 pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objection> {
     match candidate.owner {
         Owner::Own => None,
@@ -241,7 +241,7 @@ pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objecti
     }
 }
 
-/// What running it again may break.
+/// Objections about guarantees that another run may break.
 fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
     let mut found = Vec::new();
     if let Some(schedule) = &facts.details.at_most_once {
@@ -279,23 +279,23 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
     found
 }
 
-/// Whether it would run after later ones.
+/// Objections to running after later messages.
 fn order(facts: &Facts) -> Vec<Objection> {
     let (ran, evidence) = &facts.ran;
     match ran {
-        Ran::Yes => {
+        LaterRan::Yes => {
             let message = format!("later messages of its stream ran already: {evidence}");
             vec![Objection::unless("--allow-out-of-order", "out-of-order", message)]
         }
-        Ran::Unknown => {
+        LaterRan::Unknown => {
             let message = format!("later messages of its stream may have run already: {evidence}");
             vec![Objection::ask("--allow-out-of-order", "order-unknown", message)]
         }
-        Ran::No | Ran::Unordered => Vec::new(),
+        LaterRan::No | LaterRan::Unordered => Vec::new(),
     }
 }
 
-/// What kept the row from running before it died, which no replay brings back.
+/// Describes what delayed the row before it died. A replay does not restore that.
 fn kept_back(details: &Details, rules: Rules) -> Option<String> {
     let what = match details.scheduled_for {
         _ if details.coalescing => "it waited to be grouped".to_owned(),
@@ -306,7 +306,7 @@ fn kept_back(details: &Details, rules: Rules) -> Option<String> {
     Some(format!("{what} before it failed; put back, it can run at once"))
 }
 
-/// What the operator should know before.
+/// Warnings to show before the replay.
 pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<String> {
     let details = &facts.details;
     let mut told: Vec<String> = details.held.iter().map(|keeper| keeper.told.clone()).collect();

@@ -1,8 +1,9 @@
-//! Whose a dead letter is. A service schema can hold another service's dead letters: era B keeps them all in
-//! `public`, and the move out of there copied each into every schema (facts §0). Put into the wrong service,
-//! a message is lost to the right one.
+//! Decides which service owns a dead letter. Replaying into the wrong service loses the message.
+//!
+//! A schema can hold another service's dead letters: era B keeps them all in `public`, and the migration out of there
+//! copied each into every schema (facts §0).
 
-/// What tells whose a dead letter is.
+/// The evidence of who owns a dead letter.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Evidence {
     /// The service whose operation promoted it.
@@ -19,14 +20,10 @@ pub struct Evidence {
     pub copies: Vec<String>,
 }
 
-/// Whose a dead letter is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Owner {
-    /// This service's.
     Own,
-    /// Another service's.
     Foreign,
-    /// Nothing tells.
     Unknown,
 }
 
@@ -42,8 +39,10 @@ impl Owner {
 }
 
 impl Evidence {
-    /// Whose it is from the view of `service`, and why. What moved it to the dead letters decides. Traces of the
-    /// message decide only where a single service has any, because several services may know the same message.
+    /// Returns the owner relative to `service`, and the reason.
+    ///
+    /// Whoever dead-lettered the message decides. Traces only count if a single service has them, because several
+    /// services may know the same message.
     pub fn judge(&self, service: &str) -> (Owner, String) {
         match &self.promoted_in {
             Some(promoted) if promoted == service => {
@@ -79,7 +78,7 @@ mod tests {
     }
 
     #[test]
-    fn what_moved_it_decides() {
+    fn the_service_that_dead_lettered_a_message_owns_it() {
         let promoted =
             |service: &str| Evidence { promoted_in: Some(service.to_owned()), ..Evidence::default() };
         assert_eq!(owner(&promoted("orders")), Owner::Own);

@@ -1,8 +1,8 @@
-//! Where in its stream a replayed outbox row goes: between its waiting neighbours by message id.
+//! Places a replayed outbox row between its waiting neighbours, by message id.
 //!
-//! The claim goes by `created_at` (facts §4), and the time inside a UUIDv7 is not that: ids are made before
-//! their rows are stored. Taken as such it would let a row jump over a waiting predecessor (facts §6.23), so
-//! ids only say which neighbours come before and after.
+//! Claims are ordered by `created_at` (facts §4). The time in a UUIDv7 is earlier, because ids are made before rows are
+//! stored, so using it could overtake a waiting predecessor (facts §6.23). Ids only decide which neighbours come before
+//! and after.
 
 use uuid::Uuid;
 
@@ -24,30 +24,25 @@ pub struct Neighbours {
     pub position_before: Option<i64>,
     /// Least stored position among rows with a greater id.
     pub position_after: Option<i64>,
-    /// How many other dead letters lie between the message and the next waiting row, each of which had a position there.
+    /// The number of other dead letters that had positions between the message and the next waiting row.
     pub dead_after: i64,
-    /// Rows of one time are taken in the order of their ids (facts §4, era D).
+    /// Rows with equal times are claimed in id order (facts §4, era D).
     pub ties_by_id: bool,
 }
 
-/// A message to place.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Unplaced {
-    /// Its id.
     pub message_id: Uuid,
-    /// Where it was when it was promoted, where a record has that.
+    /// Its place when it was promoted, if recorded.
     pub saved: Option<Saved>,
-    /// When it was stored first, as far as that can be told.
+    /// The best estimate of when it was first stored.
     pub original: Option<Instant>,
-    /// What waits around it.
     pub neighbours: Neighbours,
 }
 
-/// The place that a row had. It is free again since the row is gone, and tells more than any id: rows may be stored in another
-/// order than their ids were made in.
+/// A row's former place, which is free again. It outranks ids, because rows are not always stored in id order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Saved {
-    /// Its time.
     pub at: Instant,
     /// Its position, where the schema stored positions.
     pub position: Option<i64>,
@@ -58,27 +53,24 @@ pub struct Saved {
 pub enum Tail {
     /// `--at-tail`.
     Asked,
-    /// Its id, or that of a waiting row, does not tell an order.
+    /// Its id, or that of a waiting row, is not ordered by time.
     NoOrder,
     /// Its neighbours leave no microsecond between them.
     NoGap,
 }
 
-/// Where a row goes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {
     /// Nothing else of its stream waits.
     Alone(Instant),
-    /// Between its neighbours.
     Between(Instant),
-    /// Among rows of one time, which the service takes in any order.
+    /// Among rows with the same time, which the service claims in any order.
     Among(Instant),
-    /// Behind all that waits.
+    /// Behind all waiting rows.
     Tail(Instant, Tail),
 }
 
 impl Place {
-    /// Its time.
     pub const fn at(self) -> Instant {
         match self {
             Self::Alone(at) | Self::Between(at) | Self::Among(at) | Self::Tail(at, _) => at,
@@ -94,7 +86,6 @@ impl Place {
         }
     }
 
-    /// As a short phrase.
     pub const fn phrase(self) -> &'static str {
         match self {
             Self::Alone(_) => "where nothing else of its stream waits",
@@ -109,8 +100,7 @@ impl Place {
     }
 }
 
-/// A place, and the number that the row gets there; none where the schema stores no numbers, or the one that the service
-/// gives it is right.
+/// A place and the position to store. The position is `None` if the schema has none or the service's default is right.
 pub type Placed = (Place, Option<i64>);
 
 /// Places messages of one stream, which must be in the order of their ids. Each counts as a waiting
@@ -150,8 +140,9 @@ pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
     places
 }
 
-/// The number that is left for it before the next waiting row, with those of the dead letters between them left free. `taken`: the
-/// greatest that a message before this one got.
+/// Finds a free position before the next waiting row, leaving room for the dead letters in between.
+///
+/// `taken` is the highest position given to an earlier message.
 fn position(waiting: &Neighbours, taken: Option<i64>) -> Result<Option<i64>, Tail> {
     let Some(next) = waiting.position_after else { return Ok(None) };
     let own = next.saturating_sub(1).saturating_sub(waiting.dead_after);
@@ -166,7 +157,7 @@ struct Gap {
     before: Option<Instant>,
     /// How many more have to fit in behind it.
     followers: usize,
-    /// A row may have the time of its neighbours, for its id tells its place among them.
+    /// A row may share a neighbour's time, because ids break ties.
     ties_by_id: bool,
 }
 
@@ -177,8 +168,10 @@ impl Gap {
         if shares && !self.ties_by_id { Place::Among(at) } else { Place::Between(at) }
     }
 
-    /// The time inside the gap that is nearest to `wanted`, in the microseconds that the database keeps. That of a neighbour
-    /// only where the message had it before or nothing else is left, for such rows do not wait for each other (facts §4).
+    /// Finds the microsecond in the gap that is nearest to `wanted`.
+    ///
+    /// Rows with equal times do not wait for each other (facts §4), so a neighbour's time is only used if the message
+    /// had it before or nothing else is left.
     fn nearest(self, wanted: Instant) -> Option<Place> {
         // Nothing is later than infinity, and nothing earlier than minus infinity.
         if self.after == Some(Instant::Infinity) || self.before == Some(Instant::NegInfinity) {
@@ -194,7 +187,7 @@ impl Gap {
         }
         match self.after.zip(self.before) {
             _ if first <= last => Some(Place::Between(wanted.clamp(first, last))),
-            // What one call stored has one time, and the message had it as well.
+            // Rows stored by one call share a time, and this message was one of them.
             Some((after, before)) if after == before => Some(Place::Among(after)),
             _ => None,
         }
@@ -205,13 +198,13 @@ impl Gap {
 fn next(time: Instant) -> Instant {
     match time {
         Instant::Infinity => Instant::Infinity,
-        // Before everything finite comes the first finite time.
+        // The earliest finite time.
         Instant::NegInfinity => Instant::from_pg_micros(i64::MIN + 1),
         time => Instant::from_pg_micros(time.to_pg_micros().saturating_add(1)),
     }
 }
 
-/// So many microseconds before; nothing comes before minus infinity.
+/// Subtracts microseconds. Minus infinity stays as it is.
 fn earlier(time: Instant, micros: usize) -> Instant {
     match time {
         Instant::NegInfinity => Instant::NegInfinity,
@@ -285,14 +278,14 @@ mod tests {
     }
 
     #[test]
-    fn the_ends_of_time_are_no_neighbours_to_stand_beside() {
+    fn neighbours_with_infinite_times_are_handled() {
         assert!(matches!(one(id(5), Some(5), &[(id(1), Instant::Infinity)]), Place::Tail(_, Tail::NoGap)));
         assert!(matches!(one(id(5), Some(5), &[(id(9), Instant::NegInfinity)]), Place::Tail(_, Tail::NoGap)));
         assert_eq!(one(id(5), Some(5), &[(id(1), Instant::NegInfinity)]), Place::Between(at(5)));
     }
 
     #[test]
-    fn rows_of_one_time_take_it_among_them() {
+    fn a_message_joins_neighbours_that_share_a_time() {
         let batch = [(id(1), at(10)), (id(9), at(10))];
         assert_eq!(one(id(5), Some(10), &batch), Place::Among(at(10)));
         let by_id = Neighbours { ties_by_id: true, ..neighbours(id(5), &batch) };
@@ -368,7 +361,7 @@ mod tests {
                 })
                 .collect();
             let places: Vec<Place> = place(&items, at(30), false).into_iter().map(|(place, _)| place).collect();
-            // Whether a row of the first time and id comes before one of the second.
+            // Compares two rows by (time, id).
             let before = |first: (Instant, Uuid), second: (Instant, Uuid)| match ties_by_id {
                 true => first < second,
                 false => first.0 < second.0,
@@ -389,7 +382,7 @@ mod tests {
             }
         }
 
-        /// Room for one is room for all, as long as the gap is wide enough.
+        /// All messages fit in a gap that is wide enough.
         #[test]
         fn messages_of_one_gap_share_it(count in 1_usize..20, wanted in proptest::collection::vec(-50_i64..80, 20)) {
             let rows = [(id(1), at(0)), (id(1_000), at(21))];

@@ -1,9 +1,8 @@
-//! What a move to the dead letters lost (facts §1.9), what of it comes back, and from where.
+//! Which columns dead-lettering lost (facts §1.9), and where a replay restores them from.
 
 use super::facts::Facts;
 use crate::domain::tables::WorkTable;
 
-/// Where a column comes back from, or that it does not.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Restoration {
     /// Where the columns come from: `before-image`, `event-store`, `dead-letter`, `service`.
@@ -14,11 +13,11 @@ pub struct Restoration {
     pub lost: Vec<&'static str>,
 }
 
-/// Of the columns that may not come back, those that get a new value as those of a new message do. All others are lost.
+/// Columns that get the values of a new message if they cannot be restored.
 pub const NEW: [&str; 4] = ["status", "created_at", "flags", "priority"];
 
 impl Restoration {
-    /// The columns that are truly lost: nothing tells what they were, and the message may be handled otherwise for that.
+    /// The columns whose values cannot be recovered, which may change how the message is handled.
     pub fn truly_lost(&self) -> impl Iterator<Item = &'static str> {
         self.lost.iter().copied().filter(|name| !NEW.contains(name))
     }
@@ -29,7 +28,7 @@ impl Restoration {
     }
 }
 
-/// What comes back of a message; `has_priority`: its table has that column.
+/// Works out which columns can be restored. `has_priority` says whether the table has that column.
 pub fn restoration(facts: &Facts, has_priority: bool) -> Restoration {
     let details = &facts.details;
     let (mut lost, mut inferred) = (Vec::new(), Vec::new());

@@ -1,29 +1,26 @@
-//! The queries and commands that the configuration has for a saga, and what their answers mean.
+//! The configured queries and commands of a saga, and the meaning of their answers.
 //!
-//! Runs nothing. An answer that is not plainly yes or no is unknown, and an unknown one never repairs anything.
+//! Anything but a clear yes or no is unknown, and never leads to a repair.
 
 use std::fmt;
 use std::time::Duration;
 
 use serde_json::Value;
 
-/// Stands in the arguments of a command for the saga's id.
+/// The placeholder for the saga's id in a command's arguments.
 pub const SAGA_ID: &str = "{saga_id}";
-/// Stands in the arguments of a command for the key of a repair, which is the same however often it is tried.
+/// The placeholder for a repair's key, which is the same on every try.
 pub const REPAIR_KEY: &str = "{repair_key}";
-/// Stands in the arguments of a repair for the version of the saga that it goes by.
+/// The placeholder for the saga version that a repair is based on.
 pub const VERSION: &str = "{version}";
 
 /// A statement or a command, with its time limit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
-    /// What is called.
     pub what: Callee,
-    /// How long it may take.
     pub timeout: Duration,
 }
 
-/// What is called.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Callee {
     /// One statement; `$1` is the saga's id as text, `$2` the key of a repair, `$3` the saga's version.
@@ -37,25 +34,21 @@ pub enum Callee {
 pub struct Probe {
     /// Its name, unique in the saga.
     pub name: String,
-    /// How it is asked.
     pub call: Call,
 }
 
 /// Why the arguments of a command cannot be made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidArgument {
-    /// The program would take it for an option.
     #[error("the saga's id begins with a dash, which a command could take for an option")]
     Option,
-    /// No process can be given it.
     #[error("the saga's id has a NUL character")]
     Nul,
 }
 
-/// The arguments of a command for one saga; `places`: what else stands for something, as [`REPAIR_KEY`] does.
+/// Fills in a command's arguments for one saga. `places` holds further placeholders, such as [`REPAIR_KEY`].
 ///
-/// # Errors
-/// Where the id could mean something else to the program.
+/// Fails if the program could misread the id.
 pub fn arguments(
     command: &[String],
     saga_id: &str,
@@ -79,16 +72,15 @@ fn fill(argument: &str, places: &[(&str, &str)]) -> String {
 /// What a participant says of a saga's effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Answer {
-    /// It is there, and nothing says that it is there more than once.
+    /// The effect exists, with no sign of a duplicate.
     Durable {
-        /// Whether the participant says that it is there just once.
+        /// The participant confirms that it exists exactly once.
         unique: bool,
     },
-    /// It is there more than once.
+    /// The effect exists more than once.
     Repeated,
-    /// It is not there.
     NotDurable,
-    /// It cannot be told; why.
+    /// There is no clear answer, for this reason.
     Unknown(String),
 }
 
@@ -103,7 +95,6 @@ impl Answer {
         }
     }
 
-    /// Why it is unknown.
     pub fn why(&self) -> Option<&str> {
         match self {
             Self::Unknown(why) => Some(why),
@@ -111,7 +102,7 @@ impl Answer {
         }
     }
 
-    /// By the fields of an answer: `durable` is true or false; `unique` tells whether the effect is there just once.
+    /// Builds an answer from its `durable` and `unique` fields.
     pub fn of(durable: Option<bool>, unique: Option<bool>) -> Self {
         match (durable, unique) {
             (Some(true), Some(false)) => Self::Repeated,
@@ -121,7 +112,7 @@ impl Answer {
         }
     }
 
-    /// By what a command printed: one JSON object with `durable`, true, false or null. Gives the other fields too.
+    /// Parses a command's output: a JSON object whose `durable` is true, false or null. Also returns the other fields.
     pub fn of_json(text: &str) -> (Self, Option<Value>) {
         let unknown = |why: &str| (Self::Unknown(why.to_owned()), None);
         let Ok(value) = serde_json::from_str::<Value>(text) else {
@@ -186,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn what_stands_in_an_id_is_no_place_for_a_key() {
+    fn placeholders_inside_an_id_are_not_expanded() {
         let command = ["undo", "{saga_id}", "{repair_key}"].map(str::to_owned);
         let filled = arguments(&command, "{repair_key}", &[(REPAIR_KEY, "{saga_id}")]).unwrap();
         assert_eq!(filled, ["undo", "{repair_key}", "{saga_id}"]);

@@ -1,4 +1,5 @@
-//! Messages of sagas that are at their end or being undone: put back, they would do what nobody waits for any more.
+//! Guards against replaying messages of sagas that have ended or are compensating: nobody expects their effects any
+//! more.
 
 use super::Standing;
 use crate::domain::change::Objection;
@@ -8,17 +9,16 @@ pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
 
 /// The saga of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OfSaga {
+pub struct MessageSaga {
     /// Its kind.
     pub saga: String,
-    /// Its id.
     pub saga_id: String,
     /// Where it stands, or why that could not be read.
     pub standing: Result<Standing, String>,
 }
 
-impl OfSaga {
-    /// What stands against running a message of it again.
+impl MessageSaga {
+    /// The objection, if any, to running a message of this saga again.
     pub fn objection(&self) -> Option<Objection> {
         let saga = format!("{} {}", self.saga, self.saga_id);
         let closed = |what: &str| {
@@ -47,9 +47,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_message_of_a_saga_on_its_way_runs_without_a_flag() {
+    fn only_messages_of_running_sagas_need_no_flag() {
         let code = |standing| {
-            let of = OfSaga { saga: "checkout".to_owned(), saga_id: "7".to_owned(), standing };
+            let of = MessageSaga { saga: "checkout".to_owned(), saga_id: "7".to_owned(), standing };
             let objection = of.objection();
             assert!(objection.iter().all(|objection| objection.flag == Some(INCLUDE_CLOSED_SAGAS)));
             objection.map(|objection| objection.code)

@@ -1,6 +1,6 @@
-//! Compares the sagas with the report of a provider: what is missing, unknown, there twice, or different.
+//! Compares sagas with a provider's report to find missing, orphaned, duplicate and different payments.
 //!
-//! Sums are exact. What happened after the report was made is not a difference, because it is not reported yet.
+//! Sums are exact. Changes made after the report do not count as differences.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,31 +12,29 @@ use crate::domain::tools::instant::Instant;
 /// What a report says of one saga.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReportEntry {
-    /// The sum for each currency; `None`: it has more digits than fit. Refunds are below zero.
+    /// The sum per currency, or `None` on overflow. Refunds are negative.
     pub sums: BTreeMap<Option<String>, Option<Amount>>,
     /// How many captures there are.
     pub captures: u64,
-    /// The line of a sum, if it looks like one: a saga may be called so as well.
+    /// The line number, if the entry looks like a total. It may still be a saga with such an id.
     sum_in: Option<u64>,
 }
 
-/// How the two differ.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Difference {
-    /// The saga went well, and the report knows nothing of it.
+    /// The saga succeeded, but is not in the report.
     Missing,
-    /// The report has something of which no saga knows.
+    /// The entry belongs to no saga.
     Orphan,
-    /// Captured more than once, and too much in all.
+    /// Captured more than once, and the total is too high.
     Double,
-    /// Another sum, or in another currency.
+    /// The amount or the currency differs.
     AmountDiffers,
     /// The saga changed after the report was made, which may account for it.
     NotYetReported,
 }
 
 impl Difference {
-    /// As a stable word.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Missing => "missing",
@@ -48,10 +46,8 @@ impl Difference {
     }
 }
 
-/// A difference of one saga.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Found {
-    /// What it is.
+pub struct SagaDifference {
     pub difference: Difference,
     /// What the saga log says.
     pub expected: String,
@@ -63,36 +59,33 @@ pub struct Found {
 #[derive(Clone, Debug)]
 pub struct Ledger {
     booked: BTreeMap<String, ReportEntry>,
-    /// Those that a saga was found for.
+    /// The keys that matched a saga.
     taken: BTreeSet<String>,
     as_of: Instant,
-    /// How it is called.
     pub name: String,
-    /// Sagas that could not be compared, for they lack an amount or a time, or another has the same id.
+    /// Sagas that could not be compared because they lack an amount or a time, or share an id.
     pub uncompared: u64,
-    /// Entries, and their sum whatever their currency.
+    /// The number of entries. `total` is their sum across all currencies.
     entries: u64,
     total: Option<Amount>,
 }
 
-/// Why a report says nothing about sagas.
+/// Why a report cannot be compared with the sagas.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnusableReport {
-    /// It has a sum.
     #[error("line {line} is a sum and no payment, for no saga is called '{key}'; remove the line")]
     Sum {
-        /// Where.
         line: u64,
-        /// What stands in place of a saga's id.
+        /// The text in the saga id column.
         key: String,
     },
-    /// It may be about others.
+    /// The report may be about another kind of saga.
     #[error("none of its payments is of a saga of this kind")]
     Strange,
 }
 
 impl Ledger {
-    /// An empty report that was made then.
+    /// An empty report dated `as_of`.
     pub fn new(name: &str, as_of: Instant) -> Self {
         Self {
             booked: BTreeMap::new(),
@@ -120,8 +113,8 @@ impl Ledger {
         *sum = sum.and_then(|sum| sum.checked_add(amount));
     }
 
-    /// Compares a saga with what is reported of it, which is taken out of the report.
-    pub fn compare(&mut self, definition: &Definition, saga: &Saga) -> Option<Found> {
+    /// Compares a saga with its entry, and removes that entry from the report.
+    pub fn compare(&mut self, definition: &Definition, saga: &Saga) -> Option<SagaDifference> {
         let key = plain(&saga.saga_id);
         if self.taken.contains(&key) {
             self.uncompared += 1;
@@ -136,8 +129,7 @@ impl Ledger {
         };
         let standing = definition.standing(saga);
         let nothing = Amount::ZERO;
-        // A saga that still runs may have taken the money or not, and so may one of which nobody knows whether it ended
-        // well.
+        // A saga that is still running, or whose outcome is unknown, may or may not have captured the money.
         let expected: Vec<Amount> = match (standing, saga.amount) {
             (Standing::Failed, _) => vec![nothing],
             (Standing::Succeeded, Some(amount)) => vec![amount],
@@ -171,14 +163,11 @@ impl Ledger {
             _ => Difference::AmountDiffers,
         };
         let expected = money(expected[0], saga.currency.as_deref());
-        Some(Found { difference, expected, reported: booked.sentence() })
+        Some(SagaDifference { difference, expected, reported: booked.sentence() })
     }
 
-    /// The entries of the report that belong to no saga, once all sagas were compared.
-    ///
-    /// # Errors
-    /// Where that shows that the differences are the report's fault.
-    pub fn orphans(self) -> Result<impl Iterator<Item = (String, Found)>, UnusableReport> {
+    /// The entries left over after all sagas were compared. Fails if they show that the report itself is at fault.
+    pub fn orphans(self) -> Result<impl Iterator<Item = (String, SagaDifference)>, UnusableReport> {
         if let Some((line, key)) = self.booked.iter().find_map(|(key, booked)| Some((booked.sum_in?, key))) {
             return Err(UnusableReport::Sum { line, key: key.clone() });
         }
@@ -187,7 +176,7 @@ impl Ledger {
         }
         Ok(self.booked.into_iter().map(|(key, booked)| {
             let expected = "no saga".to_owned();
-            (key, Found { difference: Difference::Orphan, expected, reported: booked.sentence() })
+            (key, SagaDifference { difference: Difference::Orphan, expected, reported: booked.sentence() })
         }))
     }
 }
@@ -207,7 +196,7 @@ impl ReportEntry {
     }
 }
 
-/// A currency that one side does not name is taken for the same.
+/// A currency that is missing on either side counts as equal.
 fn currency_differs(reported: &Option<String>, saga: &Saga) -> bool {
     reported.as_ref().zip(saga.currency.as_ref()).is_some_and(|(a, b)| !a.eq_ignore_ascii_case(b))
 }
@@ -216,7 +205,7 @@ fn money(amount: Amount, currency: Option<&str>) -> String {
     currency.map_or_else(|| amount.to_string(), |currency| format!("{amount} {currency}"))
 }
 
-/// A UUID may be written in several ways.
+/// Normalizes a key, because a UUID has several spellings.
 fn plain(key: &str) -> String {
     let key = key.trim();
     parse_uuid(key).map_or_else(|_| key.to_owned(), |id| id.to_string())
@@ -271,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_failed_saga_captured_has_to_be_given_back() {
+    fn a_failed_saga_must_refund_its_captures() {
         let failed = saga("FAILED", "12.50");
         assert_eq!(difference(&failed, &[]), None);
         assert_eq!(difference(&failed, &[("12.50", "EUR"), ("-12.50", "EUR")]), None);
@@ -279,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn one_on_its_way_may_have_captured_or_not() {
+    fn a_running_saga_may_or_may_not_have_captured() {
         let running = saga("PAID", "12.50");
         assert_eq!(difference(&running, &[]), None);
         assert_eq!(difference(&running, &[("12.50", "EUR")]), None);
@@ -297,15 +286,15 @@ mod tests {
     }
 
     #[test]
-    fn what_is_reported_once_is_missing_of_no_second_saga_with_the_id() {
+    fn a_second_saga_with_the_same_id_is_not_reported_missing() {
         let mut ledger = Ledger::new("captures.csv", AS_OF);
         ledger.add(2, "7", "5".parse().unwrap(), None);
         let found = [(); 2].map(|()| ledger.compare(&checkout(), &saga("COMPLETED", "5")));
         assert_eq!((found, ledger.uncompared), ([None, None], 1));
     }
 
-    /// A report about saga 7 and others, compared with it.
-    fn orphans(others: &[(&str, &str)]) -> Result<Vec<(String, Found)>, UnusableReport> {
+    /// Compares saga 7 with a report that also has `others`.
+    fn orphans(others: &[(&str, &str)]) -> Result<Vec<(String, SagaDifference)>, UnusableReport> {
         let mut ledger = Ledger::new("captures.csv", AS_OF);
         for (line, (key, amount)) in (2..).zip([&[("7", "5"), ("7", "2.50")], others].concat()) {
             ledger.add(line, key, amount.parse().unwrap(), Some("EUR"));
@@ -315,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_saga_knows_is_an_orphan() {
+    fn an_entry_without_a_saga_is_an_orphan() {
         let orphans = orphans(&[("0198C9A4-0000-7000-8000-000000000001", "7.50"), ("8", "5")]).unwrap();
         assert_eq!(orphans[0].0, "0198c9a4-0000-7000-8000-000000000001");
         assert_eq!(
@@ -326,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_report_with_a_sum_or_of_other_sagas_says_nothing() {
+    fn a_report_with_a_total_or_about_other_sagas_is_unusable() {
         for (key, amount) in [("Total", "7.50"), ("Summe EUR", "1"), ("January 2026", "7.5")] {
             assert_eq!(orphans(&[(key, amount)]), Err(UnusableReport::Sum { line: 4, key: key.to_owned() }));
         }

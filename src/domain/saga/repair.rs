@@ -1,6 +1,6 @@
-//! Repairs of sagas: the key of a repair, when it may be made, and how its result is judged.
+//! Saga repairs: their keys, when they are allowed, and how their results are judged.
 //!
-//! Nothing is repaired because it is old. What participants answer decides, and one that does not answer decides nothing.
+//! Age alone never justifies a repair. The participants' answers decide, and a missing answer decides nothing.
 
 use std::fmt;
 use std::time::Duration;
@@ -15,17 +15,14 @@ use crate::domain::change::Action;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::tools::instant::Instant;
 
-/// What is done to a saga.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Repair {
-    /// What was done is undone.
     Compensate,
-    /// It is brought to its good end, all of it being done already.
+    /// Finishes a saga whose effects all exist already.
     Complete,
 }
 
 impl Repair {
-    /// As a stable word.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Compensate => "compensate",
@@ -33,7 +30,6 @@ impl Repair {
         }
     }
 
-    /// As an operation.
     pub const fn action(self) -> Action {
         match self {
             Self::Compensate => Action::Compensate,
@@ -41,7 +37,6 @@ impl Repair {
         }
     }
 
-    /// The repair with this name.
     pub fn named(name: &str) -> Option<Self> {
         [Self::Compensate, Self::Complete].into_iter().find(|repair| repair.name() == name)
     }
@@ -53,28 +48,26 @@ impl fmt::Display for Repair {
     }
 }
 
-/// What a repair is known by: it is made once.
+/// Identifies a repair, so that it is made only once.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Key {
     /// The service's schema.
     pub service: String,
     /// The kind of saga.
     pub saga: String,
-    /// The saga's id.
     pub saga_id: String,
-    /// The invariant that is to hold again.
+    /// The invariant that the repair restores.
     pub invariant: String,
-    /// What is done.
     pub repair: Repair,
 }
 
 impl Key {
-    /// The key that the effect gets: the same for the same repair, whoever tries it and however often.
+    /// The idempotency key, which is the same for every operator and every try.
     pub fn id(&self) -> Uuid {
         let parts = [&self.service, &self.saga, &self.saga_id, &self.invariant, self.repair.name()];
         let mut digest = Sha256::new();
         for part in parts {
-            // With its length, so that no two keys are the same text.
+            // The length prefix keeps different keys from hashing the same bytes.
             digest.update((part.len() as u64).to_be_bytes());
             digest.update(part.as_bytes());
         }
@@ -84,7 +77,6 @@ impl Key {
     }
 }
 
-/// How far a repair has come.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
     /// Committed before its effect.
@@ -97,14 +89,13 @@ pub enum State {
     Refused,
     /// The probes confirm it.
     Done,
-    /// Something was to be undone, and is not.
+    /// The compensation left something in place.
     CompensationFailed,
-    /// A saga was to be completed, and is not.
+    /// The saga could not be completed.
     Failed,
 }
 
 impl State {
-    /// All of them.
     pub const ALL: [Self; 7] = [
         Self::Started,
         Self::Made,
@@ -115,7 +106,6 @@ impl State {
         Self::Failed,
     ];
 
-    /// As a stable word.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Started => "started",
@@ -128,66 +118,59 @@ impl State {
         }
     }
 
-    /// Whether something of it may be under way still, or is left to do.
+    /// Whether the repair may still be under way, or has work left.
     pub const fn is_open(self) -> bool {
         matches!(self, Self::Started | Self::Made | Self::Unknown | Self::CompensationFailed)
     }
 }
 
-/// A repair as it is recorded.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Known {
-    /// The key that its effect gets.
+pub struct RecordedRepair {
+    /// The idempotency key.
     pub key: Uuid,
-    /// The saga's id.
     pub saga_id: String,
-    /// The invariant.
     pub invariant: String,
-    /// What is done.
     pub repair: Repair,
-    /// How far it is.
     pub state: State,
-    /// Whether something of it may be there already: a command may have begun to make it, or an earlier try did.
+    /// Whether part of the effect may already exist, from a command that started or from an earlier try.
     pub outside: bool,
-    /// The probes that said what they should.
+    /// The probes that gave the expected answer.
     pub undone: Vec<String>,
     /// What was left.
     pub remains: Vec<String>,
     /// Why it is not done.
     pub why: Option<String>,
-    /// How often it was begun.
     pub tries: i32,
-    /// When it was begun last.
+    /// When the last try began.
     pub started_at: Instant,
-    /// When it came to its state.
+    /// When the state last changed.
     pub changed_at: Instant,
     /// The operation that tried it last.
     pub operation_id: Uuid,
-    /// Who that was.
     pub actor: String,
 }
 
-/// What may be done about a repair that was begun before.
+/// How to continue a repair that was started earlier.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Next {
-    /// Nothing of it is there: it can be made.
+    /// It had no effect, so it can be tried again.
     Make,
     /// Its effect may be there: only the participants can tell.
     Ask,
-    /// It is done.
     Nothing,
     /// A person has to see to it.
     Human,
 }
 
-impl Known {
-    /// Whether whoever began it is gone before its effect: that of a statement is committed with the state made, and a command
-    /// begins after the word that it may have.
+impl RecordedRepair {
+    /// Whether the repair was interrupted before it had any effect.
+    ///
+    /// A statement commits together with the state `Made`, and a command only starts after `outside` is recorded.
     pub const fn is_cut_off(&self) -> bool {
         matches!(self.state, State::Started) && !self.outside
     }
 
-    /// How far it is where one more try did nothing: what those before did may be there still.
+    /// The state after a try that did nothing. The effects of earlier tries may still exist.
     pub const fn left(&self) -> State {
         match (self.next(), self.state) {
             (Next::Make, _) => State::Refused,
@@ -196,7 +179,7 @@ impl Known {
         }
     }
 
-    /// What comes next, once whoever began it is gone.
+    /// The next step, once the process that started the repair is gone.
     pub const fn next(&self) -> Next {
         match self.state {
             State::Started if self.is_cut_off() => Next::Make,
@@ -208,38 +191,34 @@ impl Known {
     }
 }
 
-/// What a participant said.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Told {
-    /// The probe.
+pub struct ParticipantAnswer {
     pub probe: String,
-    /// Its answer.
     pub answer: Answer,
 }
 
-/// What is to be done about a saga.
+/// The proposed action for a saga.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Proposal {
-    /// This.
     Make(Repair),
-    /// Nothing now; why.
+    /// Do nothing yet, for this reason.
     Wait(String),
-    /// Its compensation is long over and did not undo all.
+    /// The compensation ended long ago without undoing everything.
     NotUndone,
-    /// A person has to decide; why.
+    /// A person has to decide, for this reason.
     Human(String),
 }
 
-/// Why a saga is not compensated that has ended and has left no effect behind.
+/// The reason for not compensating a saga that ended without leaving an effect.
 pub const NOTHING_LEFT: &str = "it is at its end, and no probe finds anything left to undo";
 
 impl Definition {
-    /// The name of an invariant that the program checks itself for this kind of saga. No configured one has a colon.
+    /// Names a built-in invariant of this kind of saga. Configured names have no colon, so they cannot collide.
     pub fn own_invariant(&self, what: &str) -> String {
         format!("{}:{what}", self.name)
     }
 
-    /// Whether it cannot be told if a saga is past its deadline.
+    /// Whether there is too little data to tell if a saga is past its deadline.
     pub fn is_overdue_unknown(&self, saga: &Saga, now: Instant) -> bool {
         match self.judge(saga, now) {
             Some(judgement) => judgement.unknown.contains(&Test::Age),
@@ -247,8 +226,7 @@ impl Definition {
         }
     }
 
-    /// Since when a saga that is not at its end is past its deadline, the settle time on top; `None` where it is not, or where
-    /// that is not known.
+    /// When an unfinished saga became overdue, allowing for the settle time. `None` if it is not known to be overdue.
     pub fn overdue(&self, saga: &Saga, now: Instant) -> Option<Instant> {
         let judgement = self.judge(saga, now)?;
         let age = judgement.reasons.into_iter().find(|reason| reason.test == Test::Age)?;
@@ -262,7 +240,7 @@ impl Definition {
         policy: RepairPolicy,
         standing: Standing,
         overdue: bool,
-        told: &[Told],
+        told: &[ParticipantAnswer],
     ) -> Proposal {
         let human = |why: &str| Proposal::Human(why.to_owned());
         match standing {
@@ -278,7 +256,7 @@ impl Definition {
             Some(Proposal::Wait(format!("{} does not tell: {why}", told.probe)))
         });
         let nothing_left = told.iter().all(|told| told.answer == Answer::NotDurable);
-        // While its own undoing is under way, a second one could undo twice.
+        // A second compensation while the saga's own is running could undo things twice.
         match (standing, &silent) {
             (Standing::Compensating, Some(silent)) => return silent.clone(),
             (Standing::Compensating, None) if !overdue => {
@@ -313,52 +291,51 @@ impl Definition {
     }
 }
 
-/// The first answer that does not prove its effect durable and unique, what is missing before what is doubtful.
-pub fn unproved(told: &[Told]) -> Option<&Answer> {
+/// The first answer that does not prove a durable, unique effect. Missing effects come before doubtful ones.
+pub fn unproved(told: &[ParticipantAnswer]) -> Option<&Answer> {
     let answers = || told.iter().map(|told| &told.answer);
     let doubtful = |answer: &&Answer| **answer != Answer::Durable { unique: true };
     answers().find(|answer| **answer == Answer::NotDurable).or_else(|| answers().find(doubtful))
 }
 
-/// What came of an effect by itself.
+/// The result of a repair's call, before any probe.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect {
-    /// It went through.
     Made,
-    /// It said that it failed, perhaps with a part done.
+    /// The call reported a failure, possibly after doing part of the work.
     Failed(String),
-    /// Nobody knows.
     Unknown(String),
 }
 
-/// What is said of a repair after its effect.
+/// The verdict on a repair after its call.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Result {
-    /// How far it is.
     pub state: State,
-    /// The probes that say what they should.
+    /// The probes that gave the expected answer.
     pub undone: Vec<String>,
-    /// What is left, or not known to be as it should.
+    /// What remains to be done, or is unconfirmed.
     pub remains: Vec<String>,
     /// Why it is not done.
     pub why: Option<String>,
 }
 
-/// Judges a repair by what the participants say after its effect. `standing`: where the saga stands now, `None` where that
-/// cannot be read; `late`: it had the settle time to take effect.
+/// Judges a repair by the participants' answers after its call.
+///
+/// `standing` is `None` if the saga cannot be read. `late` means that the settle time has passed.
 pub fn judge(
     repair: Repair,
     effect: &Effect,
     standing: Option<Standing>,
-    told: &[Told],
+    told: &[ParticipantAnswer],
     late: bool,
 ) -> Result {
-    let as_it_should = |told: &&Told| match repair {
+    let as_it_should = |told: &&ParticipantAnswer| match repair {
         Repair::Compensate => told.answer == Answer::NotDurable,
         Repair::Complete => told.answer == Answer::Durable { unique: true },
     };
-    let names = |told: Vec<&Told>| told.into_iter().map(|told| told.probe.clone()).collect::<Vec<_>>();
-    let (good, bad): (Vec<&Told>, Vec<&Told>) = told.iter().partition(as_it_should);
+    let names =
+        |told: Vec<&ParticipantAnswer>| told.into_iter().map(|told| told.probe.clone()).collect::<Vec<_>>();
+    let (good, bad): (Vec<&ParticipantAnswer>, Vec<&ParticipantAnswer>) = told.iter().partition(as_it_should);
     let mut known = bad.iter().any(|told| told.answer.why().is_none());
     let (undone, mut remains) = (names(good), names(bad));
     // Whatever the participants say, the repair is not done while the saga itself still runs, or has ended the other way.
@@ -391,7 +368,7 @@ pub fn judge(
     Result { state, undone, remains, why: Some(why) }
 }
 
-/// Whether a repair that began then had the time to take effect.
+/// Whether a repair's settle time has passed.
 pub fn is_late(started_at: Instant, settle: Duration, now: Instant) -> bool {
     started_at.saturating_add(settle) < now
 }

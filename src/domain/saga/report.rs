@@ -1,5 +1,4 @@
-//! Figures about the sagas of one kind: how many end well, how long they take, which are late, and how much money is at
-//! risk.
+//! Statistics for one kind of saga: success rate, durations, late sagas and money at risk.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -8,18 +7,17 @@ use super::{Definition, Saga, Standing};
 use crate::domain::tools::amount::Amount;
 use crate::domain::tools::instant::Instant;
 
-/// Sagas counted by where they stand, with the times of those that are at their end.
+/// Counts sagas by standing, and collects their durations.
 #[derive(Clone, Debug, Default)]
 pub struct Tally {
-    /// How many there are of each standing.
     counts: BTreeMap<Standing, i64>,
-    /// How long those that are at their end took, in microseconds.
+    /// The durations of finished sagas, in microseconds.
     took: Vec<u64>,
     /// Stuck past their deadline or SLA.
     pub late: i64,
-    /// Running sagas of which it is not known whether they are late.
+    /// Running sagas that may or may not be late.
     pub late_unknown: i64,
-    /// Sagas that have ended, but of which it is not known how long they took.
+    /// Finished sagas with an unknown duration.
     pub untimed: i64,
     /// The money in running sagas, by currency; `None` where the row names none.
     pub at_risk: BTreeMap<Option<String>, Money>,
@@ -28,11 +26,11 @@ pub struct Tally {
 /// Money in one currency.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Money {
-    /// The sum; `None` where it has more digits than fit.
+    /// The sum, or `None` on overflow.
     pub amount: Option<Amount>,
-    /// The sagas whose amount is in it.
+    /// Sagas included in the sum.
     pub sagas: i64,
-    /// The sagas whose amount is not known, and not in it.
+    /// Sagas left out because their amount is unknown.
     pub unknown: i64,
 }
 
@@ -43,7 +41,6 @@ impl Default for Money {
 }
 
 impl Tally {
-    /// Counts a saga.
     pub fn add(&mut self, definition: &Definition, saga: &Saga, now: Instant) {
         let standing = definition.standing(saga);
         *self.counts.entry(standing).or_default() += 1;
@@ -72,25 +69,22 @@ impl Tally {
         }
     }
 
-    /// How many stand so.
     pub fn count(&self, standing: Standing) -> i64 {
         self.counts.get(&standing).copied().unwrap_or(0)
     }
 
-    /// How many there are.
     pub fn total(&self) -> i64 {
         self.counts.values().sum()
     }
 
-    /// How many of the sagas that have ended succeeded, and how many have ended. `None` where there are none, or where
-    /// it is not known of some whether they did.
+    /// Returns `(succeeded, ended)`, or `None` if no saga has ended or some outcomes are unknown.
     pub fn success(&self) -> Option<(i64, i64)> {
         let (succeeded, failed) = (self.count(Standing::Succeeded), self.count(Standing::Failed));
         (self.count(Standing::Ended) == 0 && succeeded + failed > 0)
             .then_some((succeeded, succeeded + failed))
     }
 
-    /// The time within which this percentage of the sagas ended. It is one that was measured (the nearest rank).
+    /// A percentile of the durations. It uses the nearest rank, so it is always a measured value.
     pub fn percentile(&mut self, percent: usize) -> Option<Duration> {
         self.took.sort_unstable();
         let rank = (self.took.len() * percent).div_ceil(100).max(1);
@@ -98,10 +92,9 @@ impl Tally {
     }
 }
 
-/// A length of the periods of a report.
+/// The period by which a report is grouped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Period {
-    /// An hour.
     Hour,
     /// A day, in UTC.
     Day,
@@ -110,7 +103,7 @@ pub enum Period {
 }
 
 impl Period {
-    /// The beginning of the period in which `time` is; `None` for an infinity.
+    /// The start of the period that contains `time`, or `None` for an infinity.
     pub fn of(self, time: Instant) -> Option<Instant> {
         const HOUR: i64 = 3_600_000_000;
         // 1970-01-01 was a Thursday.
@@ -154,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn a_success_is_a_share_of_what_ended_and_is_known() {
+    fn the_success_rate_needs_finished_sagas_with_known_outcomes() {
         let sagas = [saga("COMPLETED", 1), saga("COMPLETED", 2), saga("FAILED", 3), saga("PAID", 4)];
         assert_eq!(tally(&sagas).success(), Some((2, 3)));
         assert_eq!(tally(&sagas[3..]).success(), None);
@@ -163,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn money_at_risk_is_exact_and_of_one_currency_each() {
+    fn money_at_risk_is_summed_exactly_per_currency() {
         let with = |state: &str, amount: &str, currency: &str| Saga {
             amount: amount.parse().ok(),
             currency: Some(currency.to_owned()),

@@ -10,30 +10,24 @@ use crate::domain::tools::instant::Instant;
 /// A row: its columns by name, each value as text.
 pub type Row = BTreeMap<String, Option<String>>;
 
-/// A saga. What its row lacks is `None`, and so is a value that cannot be read, which is then told in `odd`.
+/// A saga. Missing and unreadable values are `None`, and `odd` reports the unreadable ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Saga {
-    /// Its id, as text.
     pub saga_id: String,
     /// Its state, in the service's words.
     pub state: Option<String>,
-    /// The version that its next writer has to know, as text.
+    /// The version for optimistic concurrency, as text.
     pub version: Option<String>,
-    /// When it began.
     pub started_at: Option<Instant>,
-    /// When it changed last.
     pub updated_at: Option<Instant>,
-    /// When it has to be at its end.
     pub deadline: Option<Instant>,
-    /// Whether it is at its end.
     pub terminal: Option<bool>,
     /// How far it has come, in the service's words.
     pub progress: Option<String>,
-    /// The money that is at risk while it is not at its end.
+    /// The money at risk until the saga ends.
     pub amount: Option<Amount>,
-    /// The currency of `amount`.
     pub currency: Option<String>,
-    /// What the row says besides, by column.
+    /// The row's other columns.
     pub more: Row,
     /// What could not be read, a sentence each.
     pub odd: Vec<String>,
@@ -45,7 +39,7 @@ impl Saga {
         Self { saga_id: saga_id.into(), ..Self::default() }
     }
 
-    /// Reads a row. `None` where it has no column `saga_id`; a null in it is an odd row, which harms no other.
+    /// Reads a row, or returns `None` if it has no `saga_id` column. A null id only marks this one row as odd.
     pub fn read(mut row: Row) -> Option<Self> {
         let saga_id = row.remove("saga_id")?.unwrap_or_default();
         let mut odd = Vec::new();
@@ -73,23 +67,20 @@ impl Saga {
         Some(saga)
     }
 
-    /// When it moved last: what `progress` says where that is a time, else when it changed.
+    /// The time of the last progress: `progress` if that is a time, else `updated_at`.
     pub fn moved_at(&self) -> Option<Instant> {
         self.progress.as_deref().and_then(|progress| parse_time(progress).ok()).or(self.updated_at)
     }
 }
 
-/// A time as JSON has it: RFC 3339, or an infinity.
-///
-/// # Errors
-/// What is wrong with it.
+/// Parses a time from JSON: RFC 3339 or an infinity.
 pub fn parse_time(text: &str) -> Result<Instant, String> {
     match text.trim() {
         "infinity" => Ok(Instant::Infinity),
         "-infinity" => Ok(Instant::NegInfinity),
         text => match DateTime::parse_from_rfc3339(text) {
             Ok(time) => Ok(Instant::from_unix_micros(time.timestamp_micros())),
-            // A time without a zone would be another moment on each machine.
+            // A time without a zone would mean a different moment on each machine.
             Err(_) if DateTime::parse_from_rfc3339(&format!("{text}Z")).is_ok() => {
                 Err(format!("'{text}' has no offset; let the query add it with AT TIME ZONE"))
             }
@@ -98,10 +89,7 @@ pub fn parse_time(text: &str) -> Result<Instant, String> {
     }
 }
 
-/// A truth value as JSON or PostgreSQL writes it.
-///
-/// # Errors
-/// What is wrong with it.
+/// Parses a boolean as JSON or PostgreSQL writes it.
 pub fn parse_flag(text: &str) -> Result<bool, String> {
     match text.trim() {
         "true" | "t" => Ok(true),
@@ -127,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn what_cannot_be_read_is_told_and_never_guessed() {
+    fn unreadable_values_are_reported_not_guessed() {
         let saga = Saga::read(row(&[
             ("saga_id", "7"),
             ("started_at", "2026-11-30T12:00:00"),
@@ -153,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn progress_is_a_time_or_else_the_change_counts() {
+    fn progress_falls_back_to_the_update_time() {
         let saga = |progress: &str| {
             Saga::read(row(&[
                 ("saga_id", "7"),

@@ -1,26 +1,26 @@
-//! The steps of a saga, and how far it has come. A partial completion is a state of its own, and is shown as what it is.
+//! The steps of a saga. Partial completion is reported as a state of its own.
 
 use super::row::{Row, parse_flag, parse_time};
 use crate::domain::tools::instant::Instant;
 
-/// A step, or a later word on one.
+/// One report on a step. A later report supersedes it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
-    /// Its name.
     pub name: String,
     /// Whether it is done; `None`: not known.
     pub done: Option<bool>,
     /// Its state, in the service's words.
     pub state: Option<String>,
-    /// When it came to it.
+    /// When the step reached this state.
     pub at: Option<Instant>,
-    /// What of it cannot be read, a sentence each.
+    /// One sentence for each unreadable value.
     pub odd: Vec<String>,
 }
 
 impl Step {
-    /// Reads a row with the columns `step`, `done`, `state`, `at`; `None` where it names no step. A row without a column
-    /// `done` says by itself that its step is done.
+    /// Reads the columns `step`, `done`, `state` and `at`, or returns `None` if the row names no step.
+    ///
+    /// Without a `done` column the step counts as done.
     pub fn read(mut row: Row) -> Option<Self> {
         let name = row.remove("step")??;
         let mut odd = Vec::new();
@@ -40,11 +40,10 @@ impl Step {
 /// How far a saga has come.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Completion {
-    /// The steps that are done.
     pub done: Vec<String>,
-    /// Those that are not done, including expected ones that were never reported.
+    /// Unfinished steps, including expected ones that were never reported.
     pub open: Vec<String>,
-    /// Those of which it is not known.
+    /// Steps that may or may not be done.
     pub unknown: Vec<String>,
 }
 
@@ -106,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn reserved_without_paid_is_said_as_what_it_is() {
+    fn partial_completion_names_done_and_open_steps() {
         let expected = ["RESERVED", "PAID", "SHIPPED"];
         let told = sentence(&expected, &[step("RESERVED", Some("true"))]);
         assert_eq!(told.as_deref(), Some("RESERVED without PAID, SHIPPED"));
@@ -117,13 +116,13 @@ mod tests {
     }
 
     #[test]
-    fn the_last_word_on_a_step_counts() {
+    fn the_last_report_on_a_step_wins() {
         let steps = [step("PAID", Some("true")), step("PAID", Some("false"))];
         assert_eq!(sentence(&[], &steps).as_deref(), Some("nothing done without PAID"));
     }
 
     #[test]
-    fn a_row_without_done_is_a_step_that_is() {
+    fn a_step_without_a_done_column_is_done() {
         let read = Step::read(row(&[("step", Some("PAID")), ("at", Some("noon"))])).unwrap();
         assert_eq!((read.done, read.at), (Some(true), None));
         assert_eq!(read.odd, ["at of PAID 'noon' is not a time"]);

@@ -1,4 +1,4 @@
-//! Whether a saga is stuck, by three independent tests, and what these could not find out.
+//! Detects stuck sagas with three independent tests.
 //!
 //! A lost event leaves no error behind, so the tests look for missing progress. A slow saga that moves is not stuck.
 
@@ -6,7 +6,6 @@ use super::{Definition, Saga, Standing};
 use crate::domain::tools::duration::coarse;
 use crate::domain::tools::instant::Instant;
 
-/// One of the tests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Test {
     /// It is past its deadline. Where it has none, it has been running for longer than the SLA allows, and no longer
@@ -14,12 +13,11 @@ pub enum Test {
     Age,
     /// Without progress for too long.
     Progress,
-    /// In a state from which nothing comes by itself.
+    /// In a dead-end state.
     State,
 }
 
 impl Test {
-    /// Every test.
     pub const ALL: [Self; 3] = [Self::Age, Self::Progress, Self::State];
 
     /// In machine formats and flags.
@@ -35,22 +33,20 @@ impl Test {
 /// A test that says that a saga is stuck.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
-    /// The test.
     pub test: Test,
     /// What it saw, a sentence without a full stop.
     pub why: String,
-    /// Since when, where that is known.
     pub since: Option<Instant>,
 }
 
-/// What the tests say of a saga that is not at its end.
+/// The test results for an unfinished saga.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Judgement {
-    /// Why it is stuck; empty: no test says so.
+    /// Empty if no test finds the saga stuck.
     pub reasons: Vec<Reason>,
     /// Past its SLA, but it still moves.
     pub slow: bool,
-    /// The tests that its row does not suffice for.
+    /// The tests for which the row lacks data.
     pub unknown: Vec<Test>,
 }
 
@@ -60,14 +56,14 @@ impl Judgement {
         self.reasons.iter().any(|reason| reason.test == Test::Age)
     }
 
-    /// Since when it is stuck, by the test that said so first.
+    /// The earliest time from which any test considers the saga stuck.
     pub fn since(&self) -> Option<Instant> {
         self.reasons.iter().filter_map(|reason| reason.since).min()
     }
 }
 
 impl Definition {
-    /// Puts a saga to the tests; `None` where it is at its end, or where that is not known.
+    /// Runs the tests. Returns `None` unless the saga is known to be unfinished.
     pub fn judge(&self, saga: &Saga, now: Instant) -> Option<Judgement> {
         let standing = self.standing(saga);
         if standing.terminal() != Some(false) {
@@ -138,7 +134,7 @@ impl Definition {
     }
 }
 
-/// ` for 2h`; nothing for what is infinite.
+/// ` for 2h`, or an empty string for an infinite time.
 pub fn for_so_long(now: Instant, since: Instant) -> String {
     now.since(since).map_or_else(String::new, |long| format!(" for {}", coarse(long)))
 }
@@ -166,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn each_test_speaks_for_itself() {
+    fn the_three_tests_are_independent() {
         // The SLA is 30 minutes, and 10 without progress are too many.
         assert_eq!(tests(&saga("PAID", ago(20), ago(1))), [""; 0]);
         assert_eq!(tests(&saga("PAID", ago(20), ago(11))), ["progress"]);
@@ -177,17 +173,17 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_one_that_moves_is_not_stuck() {
+    fn a_slow_saga_that_moves_is_not_stuck() {
         let slow = saga("PAID", ago(300), ago(1));
         let judgement = checkout().judge(&slow, NOW).unwrap();
         assert_eq!((judgement.reasons.len(), judgement.slow, judgement.late()), (0, true, false));
-        // A state that it does not move by, but for a time that tells its progress.
+        // A time in `progress` overrides `updated_at`.
         let still = Saga { progress: ago(20).map(Instant::rfc3339), ..slow };
         assert_eq!(tests(&still), ["age", "progress"]);
     }
 
     #[test]
-    fn a_deadline_goes_before_the_sla_and_binds_what_moves_too() {
+    fn a_deadline_overrides_the_sla_and_applies_to_moving_sagas() {
         let late = Saga { deadline: ago(5), ..saga("PAID", ago(20), ago(1)) };
         assert_eq!(tests(&late), ["age"]);
         assert_eq!(checkout().judge(&late, NOW).unwrap().since(), ago(5));
@@ -196,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_row_does_not_tell_is_unknown() {
+    fn a_test_without_data_is_unknown() {
         let unknown = |saga: &Saga| checkout().judge(saga, NOW).unwrap().unknown;
         assert_eq!(unknown(&saga("PAID", None, None)), [Test::Age, Test::Progress]);
         let bare = Saga { terminal: Some(false), ..Saga::named("1") };
@@ -208,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_at_its_end_is_never_stuck() {
+    fn a_finished_saga_is_never_stuck() {
         assert_eq!(checkout().judge(&saga("FAILED", ago(300), ago(300)), NOW), None);
     }
 }

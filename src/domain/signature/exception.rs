@@ -1,12 +1,12 @@
-//! The text of a .NET exception taken apart: innermost exception, its message, the frames from the inside out.
+//! Parses the output of .NET's `Exception.ToString()` into type, message and frames.
 //!
-//! Knows `Exception.ToString()`; a text that is none is a message without type and frames.
+//! Any other text becomes a message without type or frames.
 
-/// Stands before an inner exception.
+/// Precedes an inner exception.
 const ARROW: &str = "---> ";
 /// Ends the frames of an inner exception.
 const END_OF_INNER: &str = "--- End of inner exception stack trace ---";
-/// Longest name of a type that is believed.
+/// The longest plausible type name.
 const MAX_KIND: usize = 300;
 /// Frames that tell nothing about the application.
 const FOREIGN: [&str; 4] = ["System.", "Microsoft.", "Npgsql.", "Whizbang."];
@@ -36,7 +36,7 @@ impl<'a> Exception<'a> {
         Self { kind, message: message.trim(), trace: &text[message_end..] }
     }
 
-    /// Names of the innermost methods, at most `limit`: those of the application, or any where it has none.
+    /// Up to `limit` of the innermost application methods, or of any methods if the application has no frames.
     pub(super) fn frames(&self, limit: usize) -> Vec<String> {
         let all = || self.trace.lines().filter_map(method);
         let own: Vec<String> = all()
@@ -47,7 +47,7 @@ impl<'a> Exception<'a> {
     }
 }
 
-/// Exceptions of one text that are looked at.
+/// The maximum number of exceptions parsed from one text.
 const MOST: usize = 50;
 
 /// All exceptions of a text, the innermost first, then outwards from the end of the text.
@@ -57,7 +57,7 @@ pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
     let others = std::iter::once(0).chain(starts).take(MOST).map(|at| {
         let text = without_number(&text[at..]).trim_start();
         let message_end = end_of_message(text);
-        // On one line the next one begins behind an arrow.
+        // In single-line text, an arrow starts the next exception.
         let message_end = text[..message_end].find(ARROW).unwrap_or(message_end);
         let (kind, message) = split_kind(&text[..message_end]);
         Exception { kind, message: message.trim(), trace: &text[message_end..] }
@@ -76,7 +76,7 @@ fn without_number(text: &str) -> &str {
     }
 }
 
-/// Parts at a separator that stands within the first few characters, so that no text makes this slow.
+/// Splits at a separator within the first few characters. The limit keeps long texts fast.
 fn split_near<'a>(text: &'a str, separator: &str) -> Option<(&'a str, &'a str)> {
     let near = text.char_indices().nth(24).map_or(text, |(end, _)| &text[..end]);
     near.find(separator).map(|at| (&text[..at], &text[at + separator.len()..]))
@@ -100,7 +100,7 @@ fn end_of_message(text: &str) -> usize {
     position
 }
 
-/// Parts `Some.Type: message`, `Some.Type (0x80004005): message` and `Some.Type`.
+/// Splits `Some.Type: message`, `Some.Type (0x80004005): message` and `Some.Type`.
 fn split_kind(text: &str) -> (Option<&str>, &str) {
     let length = text
         .bytes()
@@ -138,8 +138,9 @@ fn method(line: &str) -> Option<String> {
     if name.is_empty() { None } else { Some(demangled(name)) }
 }
 
-/// Undoes what the compiler makes of async methods and lambdas: `Type.<Method>d__5.MoveNext` is `Type.Method`, and
-/// the numbers of closures, which change with unrelated code, go.
+/// Restores the source names of async methods and lambdas: `Type.<Method>d__5.MoveNext` becomes `Type.Method`.
+///
+/// Closure numbers are dropped, because they change with unrelated code.
 fn demangled(name: &str) -> String {
     if !name.contains('<') {
         return name.to_owned();
@@ -176,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn texts_that_are_no_exceptions_are_messages() {
+    fn plain_text_is_parsed_as_a_message() {
         for text in ["boom", "rule a ---> b failed", "timeout: 5 s", "orders.created: refused", "Note: none"]
         {
             let exception = Exception::parse(text);

@@ -1,12 +1,11 @@
-//! What differs between two messages of the same error, replaced by placeholders.
+//! Replaces the variable parts of an error message with placeholders.
 //!
-//! Knows words and characters; knows nothing of exceptions. Part of version 1 of the signature: any change here
-//! changes signatures.
+//! This is part of signature version 1: any change here changes signatures.
 
-/// Characters of a message that are looked at, and that are kept.
+/// How many characters of a message are read, and how many are kept.
 const LOOKED_AT: usize = 4_096;
 const KEPT: usize = 400;
-/// From this length on a run of letters and digits is taken for an id.
+/// A run of at least this many letters and digits counts as an id.
 const ID_LENGTH: usize = 16;
 
 const PAIRS: [(char, char); 6] = [('\'', '\''), ('"', '"'), ('`', '`'), ('“', '”'), ('‘', '’'), ('«', '»')];
@@ -16,7 +15,7 @@ const PAIRS: [(char, char); 6] = [('\'', '\''), ('"', '"'), ('`', '`'), ('“', 
 pub(super) fn scrub(message: &str) -> String {
     let chars: Vec<char> = message.chars().take(LOOKED_AT).collect();
     let mut result = String::new();
-    // A closing quote that is not found is not found from any later place either.
+    // Remember unclosed quotes, because searching again from a later position would fail too.
     let mut unclosed = String::new();
     let mut at = 0;
     while at < chars.len() && result.len() < 4 * KEPT {
@@ -42,7 +41,7 @@ pub(super) fn scrub(message: &str) -> String {
     result[..end].trim_end().to_owned()
 }
 
-/// Where a text in quotes that begins at `at` ends. A quote inside a word is an apostrophe.
+/// Finds the end of the quoted text that starts at `at`. A quote inside a word is an apostrophe.
 fn end_of_quoted(chars: &[char], at: usize, unclosed: &mut String) -> Option<usize> {
     let (open, close) = *PAIRS.iter().find(|(open, _)| *open == chars[at])?;
     let inside_word = at.checked_sub(1).is_some_and(|before| chars[before].is_alphanumeric());
@@ -50,7 +49,7 @@ fn end_of_quoted(chars: &[char], at: usize, unclosed: &mut String) -> Option<usi
         return None;
     }
     let closes = |position: usize| {
-        // Doubled, it is part of the text.
+        // A doubled quote is part of the text.
         chars[position] == close
             && !chars.get(position + 1).is_some_and(|c| c.is_alphanumeric() || *c == close)
     };
@@ -66,8 +65,8 @@ fn is_delimiter(c: char) -> bool {
         || PAIRS.iter().any(|(open, close)| *open == c || *close == c)
 }
 
-/// Where a word ends. An address goes on to the next white space, for `=` and `;` are parts of it; a comma between
-/// digits is part of a number; an apostrophe inside a word is part of it.
+/// Finds the end of a word. An address runs to the next whitespace, because it may contain `=` and `;`. Commas between
+/// digits and inner apostrophes do not end a word.
 fn end_of_word(chars: &[char], start: usize) -> usize {
     let mut end = start;
     let mut address = false;
@@ -153,7 +152,7 @@ fn is_address(text: &str, colons: usize) -> bool {
     ipv4 || ipv6
 }
 
-/// Replaces what is a number or an id inside a word.
+/// Replaces numbers and ids inside a word.
 fn scrub_runs(word: &[char], result: &mut String) {
     let mut at = 0;
     if matches!(word, ['-' | '+', digit, ..] if digit.is_ascii_digit()) {
@@ -232,7 +231,7 @@ mod tests {
     use proptest::prelude::*;
 
     #[test]
-    fn what_differs_becomes_a_placeholder() {
+    fn variable_parts_become_placeholders() {
         for (message, expected) in [
             ("order 42 of 1,234.50 EUR", "order <n> of <n> EUR"),
             ("stream 01980c7e-3f5a-7c11-8a2b-0123456789ab.", "stream <id>."),

@@ -70,7 +70,7 @@ fn type_message_and_place_do_matter() {
     ] {
         assert_ne!(of(&other), of(TRACE));
     }
-    // Frames of the framework do not.
+    // Framework frames do not affect the signature.
     assert_eq!(
         of(&TRACE.replace("TaskAwaiter.ThrowForNonSuccess", "TaskAwaiter.HandleNonSuccess")),
         of(TRACE)

@@ -1,7 +1,6 @@
-//! Amounts of money as exact decimals. They are never floats, and a sum that does not fit is `None` rather than a wrong
-//! number.
+//! Amounts of money as exact decimals. A sum that overflows is `None` rather than a wrong number.
 //!
-//! An amount has no currency. Whoever adds amounts up keeps those of different currencies apart.
+//! An amount has no currency, so callers must keep currencies apart.
 
 use std::fmt;
 use std::str::FromStr;
@@ -15,19 +14,15 @@ pub struct Amount {
     scale: u32,
 }
 
-/// A text that is no amount.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidAmount {
-    /// Not digits with at most one point among them.
     #[error("not a decimal number")]
     NotDecimal,
-    /// More than fits.
     #[error("more than 38 digits")]
     TooLong,
 }
 
 impl Amount {
-    /// Nothing at all.
     pub const ZERO: Self = Self { digits: 0, scale: 0 };
 
     /// The sum, with as many decimal places as the more precise of the two; `None` where it has more than 38 digits.
@@ -37,7 +32,7 @@ impl Amount {
         Some(Self { digits, scale })
     }
 
-    /// Whether both are the same amount: `12.5` is as much as `12.50`.
+    /// Compares by value: `12.5` equals `12.50`.
     pub fn is_as_much_as(self, other: Self) -> bool {
         let plain = |mut amount: Self| {
             while amount.scale > 0 && amount.digits % 10 == 0 {
@@ -48,7 +43,6 @@ impl Amount {
         plain(self) == plain(other)
     }
 
-    /// Whether it is more than nothing.
     pub fn is_positive(self) -> bool {
         self.digits > 0
     }
@@ -103,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_decimal_number_is_refused() {
+    fn invalid_decimals_are_refused() {
         for text in ["", "-", ".", "1e3", "12,50", "NaN", "Infinity", "$5", "1.2.3", "٣"] {
             assert_eq!(text.parse::<Amount>(), Err(InvalidAmount::NotDecimal), "{text}");
         }

@@ -6,7 +6,6 @@ use std::cell::OnceCell;
 use super::instant::Instant;
 use super::time_input::{Day, TypedTime, parse_duration};
 
-/// A bound on age.
 #[derive(Clone, Debug)]
 pub struct Bound {
     text: String,
@@ -15,10 +14,7 @@ pub struct Bound {
 }
 
 impl Bound {
-    /// Reads a TIME, or a duration before now.
-    ///
-    /// # Errors
-    /// What to write instead.
+    /// Parses a TIME, or a duration before now. The error says what to write instead.
     pub fn parse(text: &str) -> Result<Self, String> {
         let typed = match parse_duration(text) {
             Ok(age) => TypedTime::Ago(age),
@@ -29,8 +25,7 @@ impl Bound {
         Ok(Self { text: text.trim().to_owned(), typed, at: OnceCell::new() })
     }
 
-    /// The time that is meant. It is resolved by the first call and stays the same, so that all pages and services
-    /// agree.
+    /// Resolves the bound on the first call and keeps the result, so that all pages and services agree.
     pub fn fix(&self, now: Instant) -> Instant {
         *self.at.get_or_init(|| self.typed.nearest(now))
     }
@@ -50,7 +45,7 @@ mod tests {
     const NOW: Instant = Instant::from_unix_micros(1_796_040_000_000_000);
 
     #[test]
-    fn a_duration_is_before_the_clock_at_which_it_is_fixed_first() {
+    fn a_duration_is_resolved_only_once() {
         for text in ["1h", "1h ago"] {
             let bound = Bound::parse(text).unwrap();
             let fixed = bound.fix(NOW);
@@ -60,7 +55,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_time_is_refused_before_a_clock_is_known() {
+    fn an_invalid_time_is_refused_at_parsing() {
         for text in ["soon", "", "11.12.2026", "infinity", "900000y ago"] {
             assert!(Bound::parse(text).is_err(), "{text}");
         }

@@ -3,19 +3,17 @@
 use std::fmt::{self, Write};
 use std::str::FromStr;
 
-/// The key of a list's order, with its text parts.
+/// A list's sort key, convertible to and from text parts.
 pub trait Position: Ord + Clone {
-    /// The parts.
     fn parts(&self) -> Vec<String>;
-    /// Reads the parts back; `None` when they are not of this list.
+    /// Returns `None` if the parts belong to another list.
     fn from_parts(parts: &[&str]) -> Option<Self>;
 }
 
-/// A place after which a list goes on.
+/// The position after which a list continues.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cursor(String);
 
-/// A cursor that belongs to another list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the cursor is not one of this list")]
 pub struct ForeignCursor;
@@ -27,10 +25,7 @@ impl Cursor {
         Self(format!("{}~{}", parts.join("~"), escape(service)))
     }
 
-    /// The key and the service.
-    ///
-    /// # Errors
-    /// When it is a cursor of another list.
+    /// Returns the key and the service.
     pub fn decode<K: Position>(&self) -> Result<(K, String), ForeignCursor> {
         let parts: Option<Vec<String>> = self.0.split('~').map(unescape).collect();
         let mut parts = parts.ok_or(ForeignCursor)?;
@@ -40,8 +35,7 @@ impl Cursor {
     }
 }
 
-/// Writes a part with characters that no shell interprets. All other bytes become `%` and their number, for the names
-/// of perspectives and schemas may hold anything.
+/// Percent-encodes the bytes that a shell might interpret. Perspective and schema names can contain anything.
 fn escape(part: &str) -> String {
     let mut escaped = String::with_capacity(part.len());
     for c in part.chars() {
@@ -57,7 +51,7 @@ fn escape(part: &str) -> String {
     escaped
 }
 
-/// The inverse of [`escape`]; `None` for what it does not write.
+/// The inverse of [`escape`]. Returns `None` for malformed input.
 fn unescape(part: &str) -> Option<String> {
     let mut pieces = part.split('%');
     let mut bytes = pieces.next()?.as_bytes().to_vec();
@@ -104,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn whatever_a_name_is_made_of_the_cursor_comes_back_and_a_shell_takes_it_as_one_word() {
+    fn any_cursor_round_trips_and_is_one_shell_word() {
         for name in ["", "Orders", "a~b%7E", "List`1[Ä\u{1b}\n]", "$(x) \u{202e}\0'\"", "%", "~~"] {
             let key = Name(name.to_owned());
             let cursor = Cursor::encode(&key, name).to_string();

@@ -1,4 +1,4 @@
-//! Durations as short text. Knows nothing but [`Duration`].
+//! Formats durations as short text.
 
 use std::time::Duration;
 

@@ -1,6 +1,6 @@
-//! GLOB patterns of filters: `*` any characters, `?` one, `\` takes the next one literally.
+//! Glob patterns for filters: `*` matches any characters, `?` one, and `\` escapes the next.
 //!
-//! Knows the pattern language of SQL's LIKE, so that a filter runs inside the database; knows no column.
+//! They translate to SQL's LIKE, so that filters run in the database.
 
 use std::fmt;
 use std::str::FromStr;
@@ -19,16 +19,13 @@ pub struct Glob {
     tokens: Vec<Token>,
 }
 
-/// A pattern that cannot be used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidGlob {
-    /// It matches nothing but the empty text.
     #[error("an empty pattern matches nothing")]
     Empty,
-    /// PostgreSQL has no text with a NUL.
+    /// PostgreSQL text cannot contain NUL.
     #[error("a pattern cannot hold a NUL character")]
     Nul,
-    /// Nothing follows the last backslash.
     #[error("a backslash at the end takes no character; write two for a backslash")]
     TrailingBackslash,
 }
@@ -48,8 +45,9 @@ impl Glob {
         like
     }
 
-    /// The pattern of a .NET type's name and, where it holds neither `*` nor `?`, those by which its last parts find it:
-    /// `OrderPlaced` is `Shop.Orders.OrderPlaced, Shop` as well.
+    /// Returns this pattern and, if it has no wildcards, variants that match qualified .NET type names.
+    ///
+    /// `OrderPlaced` then also matches `Shop.Orders.OrderPlaced, Shop`.
     pub fn with_last_parts(&self) -> Vec<Self> {
         if self.tokens.iter().any(|token| !matches!(token, Token::Literal(_))) {
             return vec![self.clone()];
@@ -64,7 +62,6 @@ impl Glob {
         beginnings.iter().flat_map(|before| ends.map(|after| around(before, after))).collect()
     }
 
-    /// Whether every text matches.
     pub fn matches_all(&self) -> bool {
         self.tokens == [Token::Many]
     }
@@ -112,7 +109,7 @@ impl FromStr for Glob {
         while let Some(c) = chars.next() {
             let token = match c {
                 '\0' => return Err(InvalidGlob::Nul),
-                // Many in a row mean the same as one.
+                // Consecutive stars mean the same as one.
                 '*' if tokens.last() == Some(&Token::Many) => continue,
                 '*' => Token::Many,
                 '?' => Token::One,
@@ -144,7 +141,7 @@ mod tests {
     }
 
     #[test]
-    fn wildcards_become_those_of_like_and_theirs_are_escaped() {
+    fn to_like_translates_wildcards_and_escapes_literals() {
         assert_eq!(glob("*.Orders.?laced").to_like(), "%.Orders._laced");
         assert_eq!(glob("100%_a").to_like(), "100\\%\\_a");
         assert_eq!(glob("a\\*b\\?c\\\\d").to_like(), "a*b?c\\\\d");
@@ -182,7 +179,7 @@ mod tests {
         assert_eq!("a\\".parse::<Glob>(), Err(InvalidGlob::TrailingBackslash));
     }
 
-    /// LIKE by its definition, without any cleverness.
+    /// A naive reference implementation of LIKE.
     fn like(pattern: &[char], text: &[char]) -> bool {
         match pattern {
             [] => text.is_empty(),

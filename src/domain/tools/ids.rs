@@ -1,6 +1,4 @@
-//! Identifiers as distinct types, so that no dead letter id is passed where a message id belongs.
-//!
-//! Knows how an id is written and read; knows no clock and makes no ids.
+//! Identifiers as distinct types, so that a dead letter id cannot be passed as a message id.
 
 use std::fmt;
 use std::str::FromStr;
@@ -34,7 +32,7 @@ pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
     if let Some(inner) = text.strip_prefix('{').and_then(|text| text.strip_suffix('}')) {
         text = inner;
     }
-    // Only the two plain forms are left, lest prefix and braces nest.
+    // Accept only the two plain forms here, so that prefix and braces cannot nest.
     if !matches!(text.len(), 32 | 36) {
         return Err(malformed());
     }
@@ -58,12 +56,10 @@ macro_rules! id {
         pub struct $name(Uuid);
 
         impl $name {
-            /// The id as a plain UUID.
             pub const fn uuid(self) -> Uuid {
                 self.0
             }
 
-            /// Whether all digits are zero.
             pub const fn is_nil(self) -> bool {
                 self.0.is_nil()
             }
@@ -170,7 +166,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_shown_can_be_read(bits: u128) {
+        fn display_and_parse_round_trip(bits: u128) {
             let id = DeadLetterId::from(Uuid::from_u128(bits));
             prop_assert_eq!(id.to_string().parse(), Ok(id));
             let _ = uuid_v7_millis(id.uuid());

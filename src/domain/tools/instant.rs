@@ -1,22 +1,21 @@
 //! A point in time as PostgreSQL keeps it, with both infinities and years that no date library holds.
 //!
-//! May know the calendar and PostgreSQL's epoch; knows no clock (the present moment is handed in) and no
-//! database type. `chrono` is used for the local offset only, for it panics far outside of its own range.
+//! `chrono` is the calendar. Its years end before PostgreSQL's do, so dates are shifted by whole cycles of 400 years,
+//! after which the calendar repeats. This module has no clock: callers pass the present moment in.
 
 use std::fmt;
 use std::time::Duration;
 
-use chrono::{DateTime, Local, SecondsFormat};
+use chrono::{DateTime, Datelike, Local, NaiveDate, NaiveTime, SecondsFormat, TimeDelta, Timelike, Utc};
 use serde::{Serialize, Serializer};
 
 use super::duration::{coarse, exact};
 
 /// Microseconds from 1970-01-01 to 2000-01-01, PostgreSQL's epoch.
 const PG_EPOCH_UNIX_MICROS: i64 = 946_684_800_000_000;
-/// Days from 0000-03-01 to 2000-01-01 in the proleptic Gregorian calendar.
-const PG_EPOCH_DAY: i64 = 730_425;
-const MICROS_PER_SECOND: i64 = 1_000_000;
-const MICROS_PER_DAY: i64 = 86_400 * MICROS_PER_SECOND;
+const PG_EPOCH_YEAR: i64 = 2000;
+const CYCLE_YEARS: i64 = 400;
+const CYCLE_MICROS: i64 = 146_097 * 86_400 * 1_000_000;
 
 /// A finite time. Opaque, so that no one confuses the two epochs; make one with [`Instant::from_pg_micros`]
 /// or [`Instant::from_unix_micros`].
@@ -28,11 +27,8 @@ pub struct Micros(i64);
 /// A point in time, or one of the two ends of time. `infinity` in `scheduled_for` means parked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Instant {
-    /// `-infinity`, before everything.
     NegInfinity,
-    /// A finite time.
     At(Micros),
-    /// `infinity`, after everything.
     Infinity,
 }
 
@@ -58,6 +54,14 @@ impl Instant {
     /// A finite time from microseconds since 1970-01-01 UTC.
     pub const fn from_unix_micros(micros: i64) -> Self {
         Self::finite(micros.saturating_sub(PG_EPOCH_UNIX_MICROS))
+    }
+
+    /// A time in UTC. The year 0 is 1 BC. Returns `None` for a date that does not exist or does not fit.
+    pub fn from_date(year: i64, month: u32, day: u32, time: NaiveTime) -> Option<Self> {
+        let cycles = year.checked_sub(PG_EPOCH_YEAR)?.div_euclid(CYCLE_YEARS);
+        let date = NaiveDate::from_ymd_opt(i32::try_from(year - cycles * CYCLE_YEARS).ok()?, month, day)?;
+        let in_cycle = date.and_time(time).and_utc().timestamp_micros() - PG_EPOCH_UNIX_MICROS;
+        cycles.checked_mul(CYCLE_MICROS)?.checked_add(in_cycle).map(Self::finite)
     }
 
     /// Microseconds since 1970-01-01 UTC; `None` for an infinity and beyond the year 294246.
@@ -105,13 +109,12 @@ impl Instant {
         }
     }
 
-    /// As [`Instant::relative_to`], for the time of something that has happened. Nothing happens at infinity, so that
-    /// is shown as it is.
+    /// Like [`Instant::relative_to`], for past events. Infinity makes no sense there, so it is printed literally.
     pub fn ago(self, now: Self) -> String {
         if self == Self::Infinity { self.rfc3339() } else { self.relative_to(now) }
     }
 
-    /// As [`Instant::relative_to`], always to the second unit: `in 14h 5m`.
+    /// Like [`Instant::relative_to`], but never drops the second unit: `in 14h 5m`.
     pub fn relative_exactly(self, now: Self) -> String {
         match (now.since(self), self.since(now)) {
             (Some(ago), _) if ago.as_secs() > 0 => format!("{} ago", exact(ago)),
@@ -149,7 +152,7 @@ impl Instant {
     }
 
     const fn finite(pg_micros: i64) -> Self {
-        // The extremes are taken by the infinities.
+        // The extreme values are reserved for the infinities.
         Self::At(Micros(match pg_micros {
             i64::MIN => i64::MIN + 1,
             i64::MAX => i64::MAX - 1,
@@ -157,30 +160,8 @@ impl Instant {
         }))
     }
 
-    fn chrono(self) -> Option<DateTime<chrono::Utc>> {
-        let Self::At(micros) = self else { return None };
-        let (year, _, _) = micros.civil();
-        if !(1..=9999).contains(&year) {
-            return None;
-        }
-        DateTime::from_timestamp_micros(self.unix_micros()?)
-    }
-}
-
-impl Micros {
-    /// Year (astronomical: 0 is 1 BC), month and day in the proleptic Gregorian calendar.
-    fn civil(self) -> (i64, i64, i64) {
-        // Counting from 1 March puts the leap day at the end of the year; 146,097 days are 400 years.
-        let days = self.0.div_euclid(MICROS_PER_DAY) + PG_EPOCH_DAY;
-        let (era, day_of_era) = (days.div_euclid(146_097), days.rem_euclid(146_097));
-        let year_of_era =
-            (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-        let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-        let month_from_march = (5 * day_of_year + 2) / 153;
-        let day = day_of_year - (153 * month_from_march + 2) / 5 + 1;
-        let month = if month_from_march < 10 { month_from_march + 3 } else { month_from_march - 9 };
-        let year = year_of_era + era * 400 + i64::from(month <= 2);
-        (year, month, day)
+    fn chrono(self) -> Option<DateTime<Utc>> {
+        DateTime::from_timestamp_micros(self.unix_micros()?).filter(|time| (1..=9999).contains(&time.year()))
     }
 }
 
@@ -193,17 +174,18 @@ impl fmt::Display for Instant {
         let micros = match self {
             Self::NegInfinity => return f.write_str("-infinity"),
             Self::Infinity => return f.write_str("infinity"),
-            Self::At(micros) => micros,
+            Self::At(Micros(micros)) => micros,
         };
-        let (year, month, day) = micros.civil();
+        let time = DateTime::UNIX_EPOCH
+            + TimeDelta::microseconds(PG_EPOCH_UNIX_MICROS + micros.rem_euclid(CYCLE_MICROS));
+        let year = i64::from(time.year()) + micros.div_euclid(CYCLE_MICROS) * CYCLE_YEARS;
         if (0..=9999).contains(&year) {
             write!(f, "{year:04}")?;
         } else {
             write!(f, "{year:+07}")?;
         }
-        let of_day = micros.0.rem_euclid(MICROS_PER_DAY);
-        let (seconds, fraction) = (of_day / MICROS_PER_SECOND, of_day % MICROS_PER_SECOND);
-        let (hour, minute, second) = (seconds / 3_600, seconds / 60 % 60, seconds % 60);
+        let (month, day, fraction) = (time.month(), time.day(), time.timestamp_subsec_micros());
+        let (hour, minute, second) = (time.hour(), time.minute(), time.second());
         write!(f, "-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{fraction:06}Z")
     }
 }

@@ -1,37 +1,32 @@
-//! The differences between two JSON documents, whatever the order of their keys.
+//! Compares two JSON documents, ignoring key order.
 //!
-//! Each document comes twice: as it is, which is compared, and as it may be shown. So a secret that has changed is
-//! reported, but not printed.
+//! The originals are compared and redacted copies are shown, so a changed secret is reported but not printed.
 
 use serde_json::{Map, Number, Value};
 
-/// A document as it is, and as it may be shown: the same, but for values that are taken out.
+/// A document and its redacted copy.
 #[derive(Clone, Copy, Debug)]
 pub struct Side<'v> {
-    /// As it is.
     pub value: &'v Value,
-    /// As it may be shown.
     pub shown: &'v Value,
 }
 
-/// When two numbers are the same.
+/// How numbers are compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Numbers {
-    /// When they stand for the same, however they are written.
+    /// `1.0` equals `1`.
     #[default]
     ByValue,
-    /// When they are written the same, to the digit.
+    /// `1.0` differs from `1`.
     AsWritten,
 }
 
-/// How a place differs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
-    /// Only the right one has it.
+    /// Only in the right document.
     Added,
-    /// Only the left one has it.
+    /// Only in the left document.
     Removed,
-    /// Both have it, with other values.
     Changed,
 }
 
@@ -49,19 +44,18 @@ impl Change {
 /// One place in which two documents differ.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Difference {
-    /// The keys that lead there. The key of an element of an array is its position, in the right document where it was
-    /// added.
+    /// Object keys and array indexes. An added element has its index in the right document.
     pub path: Vec<String>,
-    /// How it differs.
     pub change: Change,
-    /// What the left one has there, as it may be shown.
+    /// The redacted value on the left.
     pub left: Option<Value>,
-    /// What the right one has there, as it may be shown.
+    /// The redacted value on the right.
     pub right: Option<Value>,
 }
 
-/// The differences, in the order of the keys of the left document. What two arrays have in common at their beginning
-/// and at their end is left out, and the rest is compared by position.
+/// Lists the differences in the left document's key order.
+///
+/// Arrays are compared by position, after dropping their common prefix and suffix.
 pub fn differences(left: Side<'_>, right: Side<'_>, numbers: Numbers) -> Vec<Difference> {
     let mut walk = Walk { numbers, ..Walk::default() };
     walk.at(left, right);
@@ -141,7 +135,7 @@ impl Walk {
     }
 }
 
-/// The same part of a document as it is and as it may be shown.
+/// The same part of a document and of its redacted copy.
 #[derive(Clone, Copy)]
 struct Part<'v, T> {
     value: &'v T,
@@ -154,7 +148,7 @@ impl<'v> Part<'v, Vec<Value>> {
     }
 }
 
-/// `None` also where its parts may not be shown.
+/// Also returns `None` if the object is redacted whole.
 fn object(side: Side<'_>) -> Option<Part<'_, Map<String, Value>>> {
     Some(Part { value: side.value.as_object()?, shown: side.shown.as_object()? })
 }
@@ -261,7 +255,7 @@ mod tests {
     }
 
     #[test]
-    fn an_element_that_comes_in_between_moves_no_other() {
+    fn an_inserted_element_does_not_shift_the_others() {
         assert_eq!(diff("[1,2,3]", "[1,9,2,3]"), [("1".to_owned(), "added", None, Some(json!(9)))]);
         assert_eq!(diff("[7,1,1]", "[1,1]"), [("0".to_owned(), "removed", Some(json!(7)), None)]);
         assert_eq!(diff("[1,1]", "[1]"), [("1".to_owned(), "removed", Some(json!(1)), None)]);
@@ -270,7 +264,7 @@ mod tests {
     }
 
     #[test]
-    fn what_may_not_be_shown_still_differs() {
+    fn changes_to_redacted_values_are_reported() {
         let (left, right) =
             (json!({"token": {"a": 1}, "n": [1, 2]}), json!({"token": {"a": 2}, "n": [1, 3]}));
         let shown = json!({"token": "[redacted]", "n": "[redacted]"});

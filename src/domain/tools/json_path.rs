@@ -1,8 +1,7 @@
-//! `PATH=VALUE` of `--where`: a place inside a JSON document and the text that must stand there.
+//! Parses the `PATH=VALUE` of `--where`.
 //!
-//! Knows how a path is written; knows no document and no column. The store compares
-//! `document #>> path = value`, so a number or a truth value is compared by its JSON text. It takes the path as one
-//! inside of metadata, scope or body, or as one that begins with `metadata`, `scope` or `body`.
+//! The store compares `document #>> path = value`, so numbers and booleans are compared by their JSON text. A path is
+//! either relative to metadata, scope or body, or begins with `metadata`, `scope` or `body`.
 
 use std::fmt;
 use std::str::FromStr;
@@ -16,7 +15,6 @@ pub struct WhereClause {
     pub value: String,
 }
 
-/// A condition that cannot be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidWhere {
     /// There is no `=` outside of quotes.
@@ -25,21 +23,18 @@ pub enum InvalidWhere {
     /// A key between two dots, or the whole path, is empty.
     #[error("a key of the path is empty; write `\"\"` for a key without characters")]
     EmptyKey,
-    /// A quoted key does not end.
     #[error("a quoted key has no closing quote")]
     OpenQuote,
-    /// A character that must not follow what stands before it.
     #[error("`{0}` cannot stand there; put keys with special characters in quotes, as in `\"a.b\".c=1`")]
     Unexpected(char),
-    /// Not a whole number in brackets.
     #[error("an index in brackets is a whole number, as in `items[0]`")]
     BadIndex,
-    /// PostgreSQL has no text with a NUL.
+    /// PostgreSQL text cannot contain NUL.
     #[error("a condition cannot hold a NUL character")]
     Nul,
 }
 
-/// What people call the keys of a scope, and how they are stored (facts §3.6).
+/// The readable names of scope keys, and their stored abbreviations (facts §3.6).
 const SCOPE: [(&str, &str); 8] = [
     ("tenant", "t"),
     ("tenantId", "t"),
@@ -64,8 +59,7 @@ impl WhereClause {
         }
     }
 
-    /// What to say where nothing was found, if there were conditions: a wrong beginning of a path looks the same as no
-    /// such message.
+    /// A hint for an empty result, because a wrong path prefix looks the same as no match.
     pub fn note_when_nothing_found(conditions: &[Self]) -> Option<&'static str> {
         (!conditions.is_empty()).then_some(
             "nothing here has these texts; the path of --where begins at the top of metadata, scope or body (`t=acme`, `payload.orderNumber=4711`), or with which of them it is (`scope.t=acme`)",
@@ -111,7 +105,7 @@ impl FromStr for WhereClause {
     }
 }
 
-/// The key behind an opening quote, and what follows its closing quote.
+/// Parses a key after its opening quote. Returns the key and the remaining text.
 fn quoted_key(text: &str) -> Result<(String, &str), InvalidWhere> {
     let mut key = String::new();
     let mut chars = text.chars();
@@ -124,7 +118,7 @@ fn quoted_key(text: &str) -> Result<(String, &str), InvalidWhere> {
     }
 }
 
-/// The key up to a dot, a bracket or the equals sign, and what begins there.
+/// Parses a key up to a dot, bracket or equals sign. Returns the key and the remaining text.
 fn plain_key(text: &str) -> Result<(String, &str), InvalidWhere> {
     let mut key = String::new();
     let mut chars = text.chars();
@@ -219,7 +213,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_shown_can_be_read(
+        fn display_and_parse_round_trip(
             path in prop::collection::vec("[^\0]{0,6}|[a-z.\"\\\\=\\[\\]]{0,5}", 1..4),
             value in "[^\0]{0,8}",
         ) {

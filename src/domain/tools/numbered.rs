@@ -1,7 +1,6 @@
-//! Integers of the schema that have names, without losing the numbers that have none.
+//! Integer columns whose values have names. Each type's module lists its own.
 //!
-//! Knows how names are read and written; the lists themselves are in the module of each enum. A newer
-//! service may store numbers that this program has never heard of, so none is ever an error to read.
+//! A newer service may store unknown numbers, so these are kept and never cause an error.
 
 use std::fmt;
 
@@ -10,9 +9,9 @@ use std::fmt;
 pub(in crate::domain) struct Names {
     /// What a value is called in an error: `failure reason`.
     pub(in crate::domain) what: &'static str,
-    /// Stands before a number without a name: `reason` gives `reason-42`.
+    /// The prefix for unnamed numbers: `reason` gives `reason-42`.
     pub(in crate::domain) prefix: &'static str,
-    /// Number and kebab-case name: the service's own name with its words parted.
+    /// Each number with the service's name for it, in kebab-case.
     pub(in crate::domain) entries: &'static [(i32, &'static str)],
 }
 
@@ -72,7 +71,6 @@ macro_rules! numbered {
                 $names.entries.iter().map(|entry| entry.1)
             }
 
-            /// The number as stored.
             pub const fn as_i32(self) -> i32 {
                 self.0
             }

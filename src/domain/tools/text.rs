@@ -1,20 +1,18 @@
-//! Text from the database is untrusted: what makes it safe, short and single-lined for a terminal.
-//!
-//! Knows Unicode and the width of characters; knows nothing of colours, tables or the real terminal.
+//! Makes untrusted text from the database safe, short and single-line for a terminal.
 
 use std::borrow::Cow;
 
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
-/// Stands for what was cut off; one column wide.
+/// Marks truncated text. One column wide.
 const ELLIPSIS: char = '…';
-/// Characters kept for each column, so that combining marks without end cannot pile up on one.
+/// Caps the characters per column, so that combining marks cannot pile up without limit.
 const CHARS_PER_COLUMN: usize = 8;
 
-/// Makes visible what would steer a terminal, reorder the text around it, or hide: control characters, line
-/// separators, bidirectional marks, zero-width and other invisible characters become `\n`, `\t`, `\u{1b}`, ..
+/// Escapes characters that could control a terminal, reorder text or hide: controls, line separators, bidirectional
+/// marks and invisible characters become `\n`, `\t`, `\u{1b}` and so on.
 ///
-/// A backslash stays as it is, so the result is for reading, not for turning back.
+/// Backslashes are not escaped, so the result is not reversible.
 pub fn escape_terminal(text: &str) -> Cow<'_, str> {
     let Some(first) = text.find(is_unsafe) else { return Cow::Borrowed(text) };
     let (clean, rest) = text.split_at(first);
@@ -33,8 +31,7 @@ pub fn escape_terminal(text: &str) -> Cow<'_, str> {
     Cow::Owned(escaped)
 }
 
-/// As [`escape_terminal`], for whole lines in any format: their ends and tabs stay, and the escapes are those of
-/// JSON (`\u001b`), so that JSON still means the same.
+/// Like [`escape_terminal`], but keeps line ends and tabs. It uses JSON escapes (`\u001b`), so JSON keeps its meaning.
 pub fn escape_lines(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     let mut characters = text.chars().peekable();
@@ -53,9 +50,9 @@ pub fn escape_lines(text: &str) -> String {
     escaped
 }
 
-/// Whether a text typed by an operator (a reason, a note) holds what [`escape_terminal`] would escape.
+/// Whether an operator's text (a reason, a note) has characters that [`escape_terminal`] would escape.
 ///
-/// The two joiners are allowed, for Persian and Indic words are spelled with them.
+/// The two joiners are allowed, because Persian and Indic words need them.
 pub fn contains_control(text: &str) -> bool {
     text.chars().any(|c| is_unsafe(c) && !matches!(c, '\u{200c}' | '\u{200d}'))
 }
@@ -139,13 +136,13 @@ mod tests {
     }
 
     #[test]
-    fn what_steers_a_terminal_becomes_visible() {
+    fn control_characters_are_escaped() {
         assert_eq!(escape_terminal("a\u{1b}[31mb\r\n\tc\0"), "a\\u{1b}[31mb\\r\\n\\tc\\0");
         assert_eq!(escape_terminal("\u{9b}2J\u{7f}\u{8}"), "\\u{9b}2J\\u{7f}\\u{8}");
     }
 
     #[test]
-    fn what_reorders_or_hides_text_becomes_visible() {
+    fn bidirectional_and_invisible_characters_are_escaped() {
         let hidden = "\u{202a}\u{202e}\u{2066}\u{2069}\u{200e}\u{200f}\u{61c}\u{200b}\u{200d}\u{2028}\u{2029}\u{feff}\u{e0041}";
         let escaped = escape_terminal(hidden);
         assert!(escaped.is_ascii());
@@ -153,7 +150,7 @@ mod tests {
     }
 
     #[test]
-    fn reasons_may_hold_joiners_but_nothing_that_steers() {
+    fn reasons_may_contain_joiners_but_no_controls() {
         assert!(!contains_control("stuck since the deploy, می\u{200c}خواهم"));
         for text in ["two\nlines", "tab\there", "\0", "\u{1b}[2J", "\u{202e}txt", "\u{feff}"] {
             assert!(contains_control(text), "{text:?}");
@@ -178,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_line_is_the_first_that_says_something() {
+    fn first_line_skips_blank_lines() {
         assert_eq!(first_line("\r\n  \n  boom \r\n at x"), "boom");
         assert_eq!(first_line("one"), "one");
         assert_eq!(first_line("\n"), "");

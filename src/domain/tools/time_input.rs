@@ -1,7 +1,7 @@
-//! Times and durations as an operator types them.
+//! Parses times and durations as an operator types them.
 //!
-//! The present moment is handed in; knows no clock. A time without an offset is one of the local time zone, and whoever takes
-//! it can say which moment that is. Error texts are fragments that fit behind "invalid value: ".
+//! Callers pass in the current time. A time without an offset is local, and callers can report how it was resolved.
+//! Errors are fragments that follow "invalid value: " and say what to write instead.
 
 use std::str::FromStr;
 use std::time::Duration;
@@ -17,23 +17,18 @@ use super::text::contains_control;
 const FIRST: Instant = Instant::from_unix_micros(-62_167_219_200_000_000);
 const LAST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
 
-/// The answer to a text that is not a time.
+/// The hint for text that is not a time.
 const FORMS: &str = "write `22:00`, `yesterday` or `2026-12-22 22:00` in local time, `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
 
-/// Reads a TIME that may be past or to come: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or a local
-/// one: `2026-12-22 22:00`, `2026-12-22`, `yesterday 22:00`.
+/// Parses a past or future TIME: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or a local time such
+/// as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`.
 ///
-/// # Errors
-/// What is wrong and what to write instead. `infinity` is refused: nobody waits for what never comes. So is `22:00`, for it
-/// has been and will be.
+/// Rejects `infinity`, which never comes, and a bare `22:00`, which could be past or future.
 pub fn parse_time(text: &str, now: Instant) -> Result<Instant, String> {
     typed(text)?.at(now)
 }
 
-/// As [`parse_time`], of a time that has to come: `22:00` is the next one.
-///
-/// # Errors
-/// As [`parse_time`].
+/// Like [`parse_time`], for a future time: `22:00` means its next occurrence.
 pub fn parse_coming_time(text: &str, now: Instant) -> Result<Instant, String> {
     typed(text)?.on(Day::Next).at(now)
 }
@@ -48,40 +43,32 @@ fn typed(text: &str) -> Result<TypedTime, String> {
 /// A TIME as it was typed, before it is compared with a clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TypedTime {
-    /// A time as such.
     At(Instant),
-    /// So long from now.
     Ahead(Duration),
-    /// So long before now.
     Ago(Duration),
-    /// What a clock on the wall shows on a day.
+    /// A wall-clock time.
     Local(Day, NaiveTime),
 }
 
 /// The day of a local time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Day {
-    /// That of the calendar.
     Date(NaiveDate),
-    /// The one before today.
     Yesterday,
-    /// Today.
     Today,
-    /// The one after today.
     Tomorrow,
-    /// The last one on which the clock has shown the time.
+    /// The day of the time's most recent occurrence.
     Last,
-    /// The next one on which it will.
+    /// The day of its next occurrence.
     Next,
-    /// Not said.
+    /// No day was given.
     Unsaid,
 }
 
 impl TypedTime {
-    /// The time that is meant at `now`.
+    /// Resolves the time relative to `now`.
     ///
-    /// # Errors
-    /// When it is outside of the years 0000 to 9999, has two readings, or is skipped by the clocks.
+    /// Fails if it is outside the years 0000 to 9999, ambiguous, or skipped by a clock change.
     pub fn at(self, now: Instant) -> Result<Instant, String> {
         if let Self::Local(day, time) = self {
             let local = on_day(day, time, now).ok_or_else(|| {
@@ -104,12 +91,12 @@ impl TypedTime {
         if fits { Ok(time) } else { Err("too far away; years are 0000 to 9999".to_owned()) }
     }
 
-    /// As [`at`](Self::at), or the first or last time that can be written.
+    /// Like [`at`](Self::at), but clamps to the supported range.
     pub fn nearest(self, now: Instant) -> Instant {
         self.saturated(now).clamp(FIRST, LAST)
     }
 
-    /// On this day, where it is a local time that does not say its day.
+    /// Supplies the day for a local time that has none.
     #[must_use]
     pub fn on(self, day: Day) -> Self {
         match self {
@@ -136,7 +123,7 @@ impl TypedTime {
     }
 }
 
-/// The time on that day; `None` where the day is not said.
+/// Combines day and time, or returns `None` if no day was given.
 fn on_day(day: Day, time: NaiveTime, now: Instant) -> Option<NaiveDateTime> {
     let now = DateTime::from_timestamp_micros(now.unix_micros()?)?.with_timezone(&Local).naive_local();
     let today = now.date();
@@ -191,10 +178,7 @@ impl FromStr for TypedTime {
     }
 }
 
-/// `22:00`, `yesterday`, `2026-12-22`, `2026-12-22 22:00`; a day without a time is its beginning.
-///
-/// # Errors
-/// Where it has two readings.
+/// Parses `22:00`, `yesterday`, `2026-12-22` or `2026-12-22 22:00`. A bare day means its start. Fails if ambiguous.
 fn local(lower: &str) -> Result<Option<TypedTime>, String> {
     let clock = |text: &str| {
         let formats = ["%H:%M", "%H:%M:%S%.f"];
@@ -216,15 +200,13 @@ fn local(lower: &str) -> Result<Option<TypedTime>, String> {
     Ok(time.map(|time| TypedTime::Local(day, time)))
 }
 
-/// The date that a text begins with, and what follows it: `2026-12-22`, `22 Dec 2026`, and `22.12.2026` or `12/22/2026` where the
-/// day is no month.
+/// Parses a leading date, and returns it with the remaining text.
 ///
-/// # Errors
-/// Where day and month may be either.
+/// Accepts `2026-12-22`, `22 Dec 2026`, `22.12.2026` and `12/22/2026`. Fails if day and month could be swapped.
 fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
     let read = |format: &str| {
         let found = NaiveDate::parse_and_remainder(text, format).ok();
-        // Two digits are no year.
+        // Reject two-digit years.
         found.filter(|(date, _)| date.year() >= 1_000)
     };
     let sure = ["%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d", "%d %B %Y", "%d. %B %Y", "%B %d, %Y", "%B %d %Y"];
@@ -250,7 +232,7 @@ fn is_endless(text: &str) -> bool {
     endless.iter().any(|word| text.trim().eq_ignore_ascii_case(word))
 }
 
-/// What to write instead of a text that is no time.
+/// Suggests a correction for an invalid time.
 fn mistake(text: &str) -> String {
     if parse_duration(text.trim_start_matches('-')).is_ok() {
         let duration = text.trim_start_matches('-');
@@ -259,10 +241,7 @@ fn mistake(text: &str) -> String {
     format!("not a time; {FORMS}")
 }
 
-/// Reads a duration as humantime: `90s`, `1h 30m`, `2days`. `M` is a month, `m` a minute.
-///
-/// # Errors
-/// What to write instead.
+/// Parses a humantime duration: `90s`, `1h 30m`, `2days`. `M` is a month, `m` a minute.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
     humantime::parse_duration(plain(text)?)
         .map_err(|_| "not a duration; write for example `90s`, `1h 30m` or `2d`".to_owned())
@@ -339,7 +318,7 @@ mod tests {
 
     #[test]
     fn a_time_without_an_offset_is_local() {
-        // NOW on the clocks of wherever this runs.
+        // NOW in the local time zone.
         let here = DateTime::from_timestamp_micros(1_796_040_000_000_000).unwrap().with_timezone(&Local);
         let shown = |time: Instant| {
             let time = DateTime::from_timestamp_micros(time.unix_micros().unwrap()).unwrap();

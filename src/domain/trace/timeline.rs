@@ -13,11 +13,10 @@ use crate::domain::work_row::WorkRow;
 /// One thing that happened, or will.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// When; a time to come for what is planned, infinity for what waits for ever.
+    /// In the future for planned entries, and infinity for an endless wait.
     pub time: Option<Instant>,
-    /// What, in a word or two.
+    /// A label of one or two words.
     pub what: &'static str,
-    /// More.
     pub detail: String,
     /// The dead letter, operation, instance or other id that it is about.
     pub id: Option<Uuid>,
@@ -34,7 +33,7 @@ impl Entry {
 }
 
 impl MessageTrace {
-    /// What happened and what is planned, oldest first; what has no time stands first.
+    /// Past and planned entries, oldest first. Entries without a time come first.
     pub fn timeline(&self) -> Vec<Entry> {
         let mut entries = Vec::new();
         self.arrival(&mut entries);

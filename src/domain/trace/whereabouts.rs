@@ -1,4 +1,4 @@
-//! Where a message is now, and what happens to it next, in words. Says what the rows say and no more.
+//! Describes where a message is and what happens to it next, claiming no more than the rows show.
 
 use super::MessageTrace;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain, tries_left};
@@ -10,7 +10,7 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 impl MessageTrace {
-    /// Where it is now, one text a place.
+    /// Describes each place where the message is now.
     pub fn places(&self) -> Vec<String> {
         let mut places: Vec<String> = self.work.iter().map(place).collect();
         let unrecovered = self.dead.iter().filter(|row| row.letter.recovered_at.is_none()).count();
@@ -28,7 +28,7 @@ impl MessageTrace {
         places
     }
 
-    /// What happens to it next in `service`, one text for each place where something can.
+    /// Describes what happens next in `service`, for each place where the message can still move.
     pub fn next(&self, now: Instant, service: &str) -> Vec<String> {
         let work = self.work.iter().map(|row| format!("{}: {}", name(row), self.next_of(row, now, service)));
         let dead = self.dead.iter().filter(|row| row.letter.recovered_at.is_none()).map(|row| {
@@ -44,8 +44,7 @@ impl MessageTrace {
         next
     }
 
-    /// The command that goes on from here: what puts it back, what frees it, or what tells why it waits. `None` where it is
-    /// done.
+    /// Suggests a command that replays the message, frees it or explains its wait. `None` if the message is finished.
     pub fn next_command(&self, service: &str) -> Option<String> {
         let line = |command: Command, what: &str| Some(format!("next: {} {what}", command.of(service)));
         if let Some(row) = self.work.iter().find(|row| row.processed_at.is_none()) {
@@ -134,7 +133,7 @@ impl MessageTrace {
         }
     }
 
-    /// The command that does something to a row, with its table where the id is in two of them (facts §6.24).
+    /// Builds a command for a row, naming the table if the id is in two (facts §6.24).
     fn command(&self, verb: &str, row: &WorkRow, flags: &str) -> Command {
         let id = row.message_id;
         let several = self.work.iter().filter(|other| other.message_id == id).count() > 1;

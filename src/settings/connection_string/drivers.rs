@@ -1,17 +1,16 @@
-//! What the drivers of .NET (Npgsql) and Java (pgJDBC) call the parameters of libpq.
+//! Maps Npgsql (.NET) and pgJDBC (Java) parameters to libpq's.
 //!
-//! Names count without spaces and in any case of letters, as Npgsql has them.
+//! As in Npgsql, names are compared ignoring case and spaces.
 
-/// What a driver's parameter means here.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Meaning {
-    /// This one of libpq's, with this value.
+pub(super) enum DriverParameter {
+    /// The equivalent libpq parameter and value.
     Parameter(&'static str, String),
-    /// Nothing: it is about how the driver works, neither about what is connected to nor about how well that is protected.
+    /// A driver setting that affects neither the target nor the security of the connection.
     Nothing,
 }
 
-/// Names of the drivers (several for one) and libpq's.
+/// The drivers' aliases for each libpq parameter.
 const NAMES: &[(&[&str], &str)] = &[
     (&["host", "server"], "host"),
     (&["port"], "port"),
@@ -37,8 +36,8 @@ const NAMES: &[(&[&str], &str)] = &[
     (&["loadbalancehosts"], "load_balance_hosts"),
 ];
 
-/// Those without a meaning here. The schema of the service is looked for, whatever the search path is.
-const WITHOUT_MEANING: &[&str] = &[
+/// Ignored parameters. The service's schema is detected regardless of the search path.
+const IGNORED: &[&str] = &[
     "arraynullabilitymode",
     "autoprepareminusages",
     "binarytransfer",
@@ -84,31 +83,33 @@ const WITHOUT_MEANING: &[&str] = &[
     "tcpkeepaliveinterval",
     "tcpkeepalivetime",
     "timezone",
-    // With it sslmode=require verifies nothing, which it does not do without it either.
+    // This turns off verification for sslmode=require, which does not verify anyway.
     "trustservercertificate",
     "writebuffersize",
     "writecoalescingbufferthresholdbytes",
 ];
 
-/// What a driver's parameter means; `None` where it is not known.
-pub(super) fn meaning(name: &str, value: &str) -> Option<Meaning> {
+/// Returns `None` for an unknown parameter.
+pub(super) fn meaning(name: &str, value: &str) -> Option<DriverParameter> {
     let name: String = name.chars().filter(|letter| *letter != ' ').collect::<String>().to_lowercase();
     match (name.as_str(), value.to_lowercase().as_str()) {
-        ("integratedsecurity" | "checkcertificaterevocation", "false") => return Some(Meaning::Nothing),
-        // Asks for what only a list of revocations can give.
+        ("integratedsecurity" | "checkcertificaterevocation", "false") => {
+            return Some(DriverParameter::Nothing);
+        }
+        // This check needs a certificate revocation list.
         ("checkcertificaterevocation", _) => {
-            return Some(Meaning::Parameter("sslcrl", value.to_owned()));
+            return Some(DriverParameter::Parameter("sslcrl", value.to_owned()));
         }
         _ => {}
     }
-    if WITHOUT_MEANING.contains(&name.as_str()) {
-        return Some(Meaning::Nothing);
+    if IGNORED.contains(&name.as_str()) {
+        return Some(DriverParameter::Nothing);
     }
     let (_, parameter) = NAMES.iter().find(|(names, _)| names.contains(&name.as_str()))?;
-    Some(Meaning::Parameter(parameter, word(parameter, value)))
+    Some(DriverParameter::Parameter(parameter, word(parameter, value)))
 }
 
-/// A value that is one of libpq's words, as libpq writes it.
+/// Converts a keyword value to libpq's spelling.
 fn word(parameter: &str, value: &str) -> String {
     let lower = value.to_lowercase();
     let word = match (parameter, lower.as_str()) {

@@ -1,24 +1,22 @@
-//! `key=value` pairs: libpq's, which white space parts, and those of .NET, which a `;` parts.
+//! Parses `key=value` pairs, separated by white space (libpq) or by `;` (.NET).
 
-use super::drivers::{self, Meaning};
+use super::drivers::{self, DriverParameter};
 use super::{ConnectionString, Parameters};
 use crate::error::Result;
 use crate::settings::parameters;
 
-/// Parameters whose values may have spaces where a `;` parts the pairs.
+/// Parameters whose values may contain spaces in the .NET form.
 const WITH_SPACES: [&str; 7] =
     ["password", "options", "application_name", "passfile", "sslrootcert", "sslcert", "sslkey"];
 
-/// Why a text does not consist of pairs.
 struct Fault {
     what: &'static str,
-    /// The name of the pair before it, which is known.
+    /// The known parameter that precedes the error.
     behind: Option<String>,
 }
 
-/// Reads pairs of either form.
 pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString> {
-    let (fault, remedy) = match (of_dotnet(text), of_libpq(text)) {
+    let (fault, remedy) = match (parse_dotnet(text), parse_libpq(text)) {
         (Ok(pairs), _) => return collect(pairs, found, ";"),
         (_, Ok(pairs)) => return collect(pairs, found, " "),
         (Err(fault), Err(_)) if text.contains(';') => {
@@ -28,22 +26,22 @@ pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString
     };
     let Fault { what, behind } = fault;
     let place = behind.map(|name| format!(" behind `{name}`")).unwrap_or_default();
-    Err(found.wrong(&format!("has {what}{place}")).hint(remedy))
+    Err(found.invalid(&format!("has {what}{place}")).hint(remedy))
 }
 
 fn collect(
     pairs: Vec<(String, String)>,
     mut found: Parameters<'_>,
-    joint: &'static str,
+    separator: &'static str,
 ) -> Result<ConnectionString> {
     for (name, value) in pairs {
         found.add(&name, value)?;
     }
-    Ok(found.done("require", joint))
+    Ok(found.done("require", separator))
 }
 
 /// `Host=db;Username=ann;Password="a;b"`. A quote within quotes is doubled.
-fn of_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
+fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
     let mut pairs: Vec<(String, String)> = Vec::new();
     let mut behind = None;
     let mut rest = text;
@@ -57,16 +55,16 @@ fn of_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
         let named = rest.split_once('=').filter(|(name, _)| !name.contains(';'));
         let (name, after) = named.ok_or_else(|| fault("a part without `=`"))?;
         let name = name.trim();
-        let (value, quoted, after) = value_of_dotnet(after).ok_or_else(|| fault("quotes that do not end"))?;
+        let (value, quoted, after) = dotnet_value(after).ok_or_else(|| fault("quotes that do not end"))?;
         match drivers::meaning(name, &value) {
-            Some(Meaning::Parameter(parameter, value)) => {
+            Some(DriverParameter::Parameter(parameter, value)) => {
                 let may_have_spaces = quoted || (text.contains(';') && WITH_SPACES.contains(&parameter));
                 if !may_have_spaces && value.contains(char::is_whitespace) {
                     return Err(fault("a value with a space"));
                 }
                 pairs.push((parameter.to_owned(), value));
             }
-            Some(Meaning::Nothing) => {}
+            Some(DriverParameter::Nothing) => {}
             None => return Err(fault("an unknown parameter")),
         }
         behind = Some(name.to_owned());
@@ -77,7 +75,7 @@ fn of_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
 }
 
 /// A value, whether it was in quotes, and what follows it.
-fn value_of_dotnet(text: &str) -> Option<(String, bool, &str)> {
+fn dotnet_value(text: &str) -> Option<(String, bool, &str)> {
     let text = text.trim_start_matches(' ');
     let Some(quote) = text.chars().next().filter(|first| ['"', '\''].contains(first)) else {
         let (value, after) = text.split_once(';').unwrap_or((text, ""));
@@ -101,7 +99,7 @@ fn value_of_dotnet(text: &str) -> Option<(String, bool, &str)> {
     }
 }
 
-/// Npgsql's hosts may have ports, `Host=a:5432,b:5433`, which go before `Port`.
+/// Npgsql allows ports in the host list (`Host=a:5432,b:5433`). They override `Port`.
 fn split_ports(pairs: &mut Vec<(String, String)>) {
     let given =
         pairs.iter().find(|(name, _)| name == "port").map(|(_, port)| port.clone()).unwrap_or_default();
@@ -119,7 +117,7 @@ fn split_ports(pairs: &mut Vec<(String, String)>) {
 }
 
 /// `host=db user=ann password='a b'`. A backslash takes the next character literally.
-fn of_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
+fn parse_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
     let mut pairs: Vec<(String, String)> = Vec::new();
     let mut rest = text.trim_start();
     while !rest.is_empty() {

@@ -1,8 +1,8 @@
-//! The grammar of a URL, as libpq reads it, and of one for JDBC.
+//! Parses libpq and JDBC URLs.
 //!
-//! An `@` that was not encoded is read as a part of the password where nothing else can be meant, and refused elsewhere.
+//! An unencoded `@` is read as part of the password if that is unambiguous, and rejected otherwise.
 
-use super::drivers::{self, Meaning};
+use super::drivers::{self, DriverParameter};
 use super::{ConnectionString, Parameters};
 use crate::error::Result;
 
@@ -14,7 +14,7 @@ pub(super) fn read(text: &str, mut found: Parameters<'_>) -> Result<ConnectionSt
     for (name, value) in pairs(text, &found)? {
         found.add(&name, value)?;
     }
-    // libpq's concession to JDBC, which itself means more by it.
+    // libpq accepts JDBC's `ssl=true` as `require`, although JDBC itself is stricter.
     Ok(found.done("require", "&"))
 }
 
@@ -23,33 +23,33 @@ pub(super) fn read_jdbc(text: &str, mut found: Parameters<'_>) -> Result<Connect
     let (place, query) = text.split_once('?').unwrap_or((text, ""));
     for (name, value) in pairs(&format!("{place}?{}", query.replace('+', "%20")), &found)? {
         match drivers::meaning(&name, &value) {
-            Some(Meaning::Parameter(name, value)) => found.add(name, value)?,
-            Some(Meaning::Nothing) => {}
+            Some(DriverParameter::Parameter(name, value)) => found.add(name, value)?,
+            Some(DriverParameter::Nothing) => {}
             None => found.add(&name, value)?,
         }
     }
     Ok(found.done("verify-full", "&"))
 }
 
-/// What a URL gives, decoded; nothing that is empty.
+/// Returns the URL's non-empty parameters, decoded.
 fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
     if text.chars().any(|character| character.is_whitespace() || character.is_control()) {
-        return Err(found.wrong("has spaces or control characters").hint("write a space as %20"));
+        return Err(found.invalid("has spaces or control characters").hint("write a space as %20"));
     }
     let (location, query) = text.split_once('?').unwrap_or((text, ""));
     let (authority, database) = location.split_once('/').unwrap_or((location, ""));
-    // Legal there for libpq; but it is rather the end of a password that was not encoded.
+    // libpq allows this, but it is more likely the end of an unencoded password.
     if database.contains('@') || query.contains('@') {
-        return Err(found.wrong("has an `@` where none can be").hint(ENCODE));
+        return Err(found.invalid("has an `@` where none can be").hint(ENCODE));
     }
-    // No host has an `@`, so that all before the last one is the login.
+    // Hosts cannot contain `@`, so everything before the last one is the login.
     let (login, addresses) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = login.split_once(':').unwrap_or((login, ""));
     let addresses: Vec<_> =
         addresses.split(',').map(|address| split_address(address, found)).collect::<Result<_>>()?;
     let list = |part: fn(&(&str, &str)) -> String| addresses.iter().map(part).collect::<Vec<_>>().join(",");
     let (hosts, ports) = (list(|(host, _)| (*host).to_owned()), list(|(_, port)| (*port).to_owned()));
-    // Commas alone: no address has a port of its own.
+    // If there are only commas, no address specified a port.
     let ports = if ports.trim_matches(',').is_empty() { String::new() } else { ports };
     let mut pairs = Vec::new();
     for (name, encoded) in
@@ -59,11 +59,11 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
     }
     for pair in query.split('&').filter(|pair| !pair.is_empty()) {
         let Some((name, value)) = pair.split_once('=') else {
-            return Err(found.wrong("has a parameter without a value").hint(ENCODE));
+            return Err(found.invalid("has a parameter without a value").hint(ENCODE));
         };
         let name = decode(name, found)?;
         if !name.chars().all(|character| character.is_ascii_alphanumeric() || "_-".contains(character)) {
-            return Err(found.wrong("has a parameter whose name is none").hint(ENCODE));
+            return Err(found.invalid("has a parameter whose name is none").hint(ENCODE));
         }
         pairs.push((name, decode(value, found)?));
     }
@@ -75,18 +75,18 @@ fn split_address<'t>(address: &'t str, found: &Parameters<'_>) -> Result<(&'t st
     if let Some(bracketed) = address.strip_prefix('[') {
         let Some((host, after)) = bracketed.split_once(']') else {
             return Err(found
-                .wrong("has an IPv6 address without its closing bracket")
+                .invalid("has an IPv6 address without its closing bracket")
                 .hint("write it as in [::1]:5432"));
         };
         return match (after, after.strip_prefix(':')) {
             ("", _) => Ok((host, "")),
             (_, Some(port)) => Ok((host, port)),
-            _ => Err(found.wrong("has text between the IPv6 address and the port").hint("remove it")),
+            _ => Err(found.invalid("has text between the IPv6 address and the port").hint("remove it")),
         };
     }
     match address.split_once(':') {
         Some((_, port)) if port.contains(':') => Err(found
-            .wrong("has more than one `:` after the host")
+            .invalid("has more than one `:` after the host")
             .hint("write an IPv6 address in brackets, as in [::1]")
             .hint(ENCODE)),
         Some((host, port)) => Ok((host, port)),
@@ -105,17 +105,17 @@ fn decode(text: &str, found: &Parameters<'_>) -> Result<String> {
         let digit = |byte: Option<u8>| byte.and_then(|byte| char::from(byte).to_digit(16));
         match (digit(rest.next()), digit(rest.next())) {
             (Some(high), Some(low)) if high + low > 0 => bytes.push((high * 16 + low) as u8),
-            (Some(_), Some(_)) => return Err(found.wrong("has the forbidden code %00").hint("remove it")),
+            (Some(_), Some(_)) => return Err(found.invalid("has the forbidden code %00").hint("remove it")),
             _ => {
                 return Err(found
-                    .wrong("has a `%` that is not followed by two hexadecimal digits")
+                    .invalid("has a `%` that is not followed by two hexadecimal digits")
                     .hint("write a `%` that is meant literally as %25"));
             }
         }
     }
     String::from_utf8(bytes).map_err(|_| {
         found
-            .wrong("has percent codes that are not UTF-8")
+            .invalid("has percent codes that are not UTF-8")
             .hint("encode the characters of the password as UTF-8")
     })
 }

@@ -1,8 +1,9 @@
 //! The configuration file and the demo's profile.
 
 use super::*;
+use crate::domain::scope::Scope;
+use crate::settings::demo_config_path;
 use crate::settings::file::config_path;
-use crate::settings::{SchemaChoice, demo_config_path};
 
 fn refusal(text: &str) -> String {
     let home = tempfile::tempdir().unwrap();
@@ -25,7 +26,7 @@ fn the_file_is_found_by_the_base_directories() {
 }
 
 #[test]
-fn what_is_wrong_is_told_by_line() {
+fn errors_name_their_line() {
     for (text, expected) in [
         (
             "\n\ndefault = 'x'",
@@ -118,7 +119,7 @@ fn a_broken_file_stops_only_a_run_that_needs_it() {
         assert_eq!(settings.target.to_string(), "ann@db:5432/ann");
         assert!(settings.left_out.unwrap().contains("config.toml, line 2: redact.keys is an integer"));
     }
-    // A default profile of the file would go before these.
+    // A default profile in the file would override these variables.
     let others = env.clone().with("DATABASE_URL", "postgres://db").with("PGHOST", "db");
     assert!(refused(&SettingsFlags::default(), &others).contains("redact.keys"));
     let flags = SettingsFlags { profile: Some("live".to_owned()), ..SettingsFlags::default() };
@@ -181,12 +182,12 @@ fn the_demo_works_whatever_is_set_for_other_databases() {
     ] {
         let settings = settings.unwrap();
         assert_eq!(settings.target.to_string(), "ann@db:5432/shop");
-        assert_eq!(settings.schemas.value, SchemaChoice::One("shop".to_owned()));
+        assert_eq!(settings.schemas.value, Scope::one("shop".to_owned()));
         assert!(settings.target.server_options.is_none());
     }
-    // A flag is meant for this command, and another profile for another database.
+    // An explicit flag still applies, and other profiles are unaffected.
     let named = SettingsFlags { schemas: vec!["own".to_owned()], ..flags };
-    assert_eq!(resolve(&named, &env).unwrap().schemas.value, SchemaChoice::One("own".to_owned()));
+    assert_eq!(resolve(&named, &env).unwrap().schemas.value, Scope::one("own".to_owned()));
     let other = SettingsFlags { profile: Some("other".to_owned()), ..SettingsFlags::default() };
     assert!(refused(&other, &env).contains("does not exist"));
 }

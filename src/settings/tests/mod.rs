@@ -1,4 +1,4 @@
-//! Tests of the resolution as a whole, by the rule that each pins. The surroundings are always injected.
+//! Tests of settings resolution as a whole. The environment is always injected.
 
 mod checking;
 mod files;

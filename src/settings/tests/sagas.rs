@@ -1,4 +1,4 @@
-//! `[saga.NAME]`: what is read, and what is refused by line.
+//! Reading and validating `[saga.NAME]`.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ fn refusal(text: &str) -> String {
 }
 
 #[test]
-fn a_saga_is_read_with_all_that_it_may_say() {
+fn every_saga_key_is_read() {
     let text = r#"
         [saga.checkout]
         query = 'SELECT 1 AS saga_id'
@@ -74,7 +74,7 @@ fn a_saga_may_hold_for_some_profiles_only() {
 }
 
 #[test]
-fn what_is_wrong_with_a_saga_is_told_by_line() {
+fn saga_errors_name_their_line() {
     for (text, expected) in [
         ("[saga.a]\nsla = '5m'", "line 1: saga.a has no query"),
         ("[saga.a]\nquery = 'q'\nqery = 'q'", "line 3: unknown key `saga.a.qery`, allowed are `query`, "),

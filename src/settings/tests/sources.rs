@@ -1,9 +1,9 @@
-//! The order of the sources, and that each value knows its own.
+//! The precedence of sources, and the origin of each value.
 
 use std::time::Duration;
 
 use super::*;
-use crate::settings::SchemaChoice;
+use crate::domain::scope::Scope;
 
 const CONFIGURATION: &str = r#"
 default_profile = "orders"
@@ -86,18 +86,18 @@ fn a_url_and_a_profile_of_the_same_rank_are_ambiguous() {
 }
 
 #[test]
-fn production_is_said_only_of_the_profile_s_own_database() {
+fn production_applies_only_to_the_database_of_the_profile() {
     let home = tempfile::tempdir().unwrap();
     let env = configured(home.path());
     let settings = resolve(&SettingsFlags::default(), &env).unwrap();
     assert!(settings.is_production());
-    assert_eq!(settings.schemas.value, SchemaChoice::One("orders".to_owned()));
+    assert_eq!(settings.schemas.value, Scope::one("orders".to_owned()));
     assert_eq!(settings.statement_timeout.value, Duration::from_secs(45));
     let settings = resolve(&with_url("postgres://db"), &env).unwrap();
     assert!(!settings.is_production());
-    assert_eq!(settings.schemas.value, SchemaChoice::Detect);
+    assert_eq!(settings.schemas.value, Scope::Only);
     assert!(!resolve(&with_profile("billing"), &env).unwrap().is_production());
-    // Not a matter of the profile.
+    // This setting does not depend on the profile.
     assert_eq!(settings.redact_keys.shown().value, ["iban"]);
     assert_eq!(settings.redact_keys.shown().origin.to_string(), "~/.config/whizbang/config.toml");
 }
@@ -186,21 +186,16 @@ fn schemas_come_from_flags_variable_profile() {
         schemas: names.iter().map(|name| (*name).to_owned()).collect(),
         ..SettingsFlags::default()
     };
-    let one = |name: &str| SchemaChoice::One(name.to_owned());
+    let one = |name: &str| Scope::one(name.to_owned());
     let with_variable = env.clone().with("WHIZBANG_SCHEMA", "v");
     for (flags, env, expected, origin) in [
         (named(&["a"]), &with_variable, one("a"), "--schema"),
         (named(&["a", "a"]), &with_variable, one("a"), "--schema"),
-        (named(&["a", "b"]), &env, SchemaChoice::Many(vec!["a".to_owned(), "b".to_owned()]), "--schema"),
-        (
-            SettingsFlags { all_schemas: true, ..named(&[]) },
-            &with_variable,
-            SchemaChoice::All,
-            "--all-schemas",
-        ),
+        (named(&["a", "b"]), &env, Scope::Named(vec!["a".to_owned(), "b".to_owned()]), "--schema"),
+        (SettingsFlags { all_schemas: true, ..named(&[]) }, &with_variable, Scope::All, "--all-schemas"),
         (named(&[]), &with_variable, one("v"), "WHIZBANG_SCHEMA"),
         (named(&[]), &env, one("orders"), "profile orders in ~/.config/whizbang/config.toml"),
-        (named(&[]), &homeless(), SchemaChoice::Detect, "default"),
+        (named(&[]), &homeless(), Scope::Only, "default"),
     ] {
         let found = resolve(&flags, env).unwrap().schemas;
         assert_eq!((found.value, found.origin.to_string().as_str()), (expected, origin));

@@ -1,4 +1,4 @@
-//! What a URL and the `PG*` variables make of host, port, database, user and password.
+//! Resolving host, port, database, user and password from a URL and the `PG*` variables.
 
 use super::*;
 use crate::settings::Host;
@@ -220,7 +220,7 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
         let found = resolved(string, &homeless()).target.server.password.unwrap();
         assert_eq!(found.value.reveal(), password, "{string}");
     }
-    // What Java calls ssl verifies the server.
+    // In JDBC, `ssl=true` verifies the server.
     let told = refused(&with_url("jdbc:postgresql://db/x?ssl=true"), &homeless());
     assert!(told.contains("sslmode verify-full") && told.contains("needs a root certificate"), "{told}");
     let mode = |string: &str| resolved(string, &homeless()).target.sslmode.value.name();
@@ -288,7 +288,7 @@ fn the_password_file_is_asked_last() {
     write(&other, "*:*:*:*:other");
     assert_eq!(password("postgres://db", &env.clone().with("PGPASSFILE", "other")), pair("other", "~/other"));
     assert_eq!(password("postgres://db?passfile=other", &env), pair("other", "~/other"));
-    // Only the one that is named, not the default one after it.
+    // A named password file does not fall back to the default one.
     assert_eq!(password("postgres://db", &env.with("PGPASSFILE", "missing")), None);
 }
 

@@ -1,9 +1,9 @@
-//! What protects the connection is honoured or refused, never weakened.
+//! Security settings are honoured or rejected, never weakened.
 
 use super::*;
 use crate::settings::{ConnectTarget, RootCertificates, SslMode};
 
-/// Enough for the resolution, which leaves the rest of the file to the handshake.
+/// Resolution checks only this header. The handshake checks the rest.
 const CERTIFICATE: &str = "-----BEGIN CERTIFICATE-----";
 
 fn target(url: &str, env: &Env) -> ConnectTarget {
@@ -95,7 +95,7 @@ fn files_that_are_named_must_hold_what_they_should() {
 }
 
 #[test]
-fn that_the_system_is_trusted_too_is_said() {
+fn a_note_says_that_system_roots_are_also_trusted() {
     let home = tempfile::tempdir().unwrap();
     write(&home.path().join("ca.pem"), CERTIFICATE);
     let env = surroundings(home.path());
@@ -143,7 +143,7 @@ fn what_cannot_be_enforced_is_refused() {
 }
 
 #[test]
-fn what_stands_in_for_channel_binding_is_told_for_where_it_is_written() {
+fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
     let home = tempfile::tempdir().unwrap();
     write(&home.path().join("ca.pem"), CERTIFICATE);
     let env = surroundings(home.path());

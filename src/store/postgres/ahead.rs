@@ -1,7 +1,7 @@
-//! Questions that are asked before anybody needs their answers, many in one message: who is far from the database waits for
-//! each message, and hardly for what is in it.
+//! Prefetching: sends many queries in one message before their results are needed. On a slow link the number of round
+//! trips matters far more than their size.
 //!
-//! Whoever asks one of them later in the same transaction is given its answer, and need not know of this.
+//! Code that runs one of these queries later in the transaction transparently gets the stored result.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,16 +13,14 @@ use super::failure::failure;
 use super::read::ReadTx;
 use crate::error::{ExitStatus, Result};
 
-/// What a statement came to.
 type Answer = Result<Vec<PgRow>, sqlx::Error>;
 
-/// What was answered and not asked for yet, by the text of the statement.
+/// Prefetched results that have not been used yet, keyed by statement text.
 #[derive(Default)]
 pub(in crate::store) struct Answers(BTreeMap<String, Answer>);
 
 impl Answers {
-    /// Whether all of these were answered.
-    fn hold(&self, questions: &[Inline]) -> bool {
+    fn contains_all(&self, questions: &[Inline]) -> bool {
         let mut asked = questions.iter().filter(|question| question.asks()).peekable();
         asked.peek().is_some() && asked.all(|question| self.0.contains_key(&question.text()))
     }
@@ -33,25 +31,26 @@ impl Answers {
 }
 
 impl ReadTx<'_> {
-    /// Asks questions ahead. One that fails is as if it had failed when it is asked, except that the transaction goes on.
+    /// Prefetches the results of `questions`. A failure is reported when its result is requested, and does not abort
+    /// the transaction.
     pub async fn foresee(&mut self, questions: Vec<Inline>) {
         let mut asked: BTreeSet<String> = self.answers.0.keys().cloned().collect();
         let questions: Vec<Inline> = questions
             .into_iter()
             .filter(|question| question.sets() || asked.insert(question.text()))
             .collect();
-        let answers = self.apart(&questions, None).await;
+        let answers = self.run_isolated(&questions, None).await;
         let answered = questions.iter().zip(answers).filter(|(question, _)| question.asks());
         self.answers.0.extend(answered.map(|(question, answer)| (question.text(), answer)));
     }
 
-    /// What was answered ahead, where that is all of these questions.
+    /// Takes the prefetched results of `questions`, provided that all of them were prefetched.
     pub(super) fn foreseen<const N: usize>(
         &mut self,
         doing: &str,
         questions: &[Inline; N],
     ) -> Result<Option<[Vec<PgRow>; N]>> {
-        if !self.answers.hold(questions) {
+        if !self.answers.contains_all(questions) {
             return Ok(None);
         }
         let mut rows = std::array::from_fn(|_| Vec::new());
@@ -61,17 +60,17 @@ impl ReadTx<'_> {
         Ok(Some(rows))
     }
 
-    /// The rows of statements that are given so long each, or half a second; `None` where that was not enough.
+    /// Runs statements with a time limit for each (half a second by default). One that times out yields `None`.
     pub(in crate::store) async fn batch_within<const N: usize>(
         &mut self,
         doing: &str,
         limit: Option<Duration>,
         questions: [Inline; N],
     ) -> Result<[Option<Vec<PgRow>>; N]> {
-        let answers: Vec<Answer> = if self.answers.hold(&questions) {
+        let answers: Vec<Answer> = if self.answers.contains_all(&questions) {
             questions.iter().map(|question| self.answers.take(question)).collect()
         } else {
-            self.apart(&questions, Some(limit.unwrap_or(IN_TIME))).await
+            self.run_isolated(&questions, Some(limit.unwrap_or(IN_TIME))).await
         };
         let mut rows = std::array::from_fn(|_| None);
         for (rows, answer) in rows.iter_mut().zip(answers) {
@@ -84,9 +83,9 @@ impl ReadTx<'_> {
         Ok(rows)
     }
 
-    /// What each of these comes to, whatever becomes of the others: one message, and another one for each that fails. Shorter
-    /// only where the transaction ends with it.
-    async fn apart(&mut self, questions: &[Inline], limit: Option<Duration>) -> Vec<Answer> {
+    /// Runs statements so that one failure does not affect the others. This takes one message, plus one per failure.
+    /// There are fewer answers than questions only if the transaction was aborted.
+    async fn run_isolated(&mut self, questions: &[Inline], limit: Option<Duration>) -> Vec<Answer> {
         let mut answers: Vec<Answer> = Vec::new();
         if !questions.iter().any(Inline::asks) {
             return questions.iter().map(|_| Ok(Vec::new())).collect();
@@ -96,7 +95,7 @@ impl ReadTx<'_> {
         let mut begin = sql!("postgres/session/within_savepoint.sql");
         loop {
             let done = answers.len();
-            // What the earlier ones set went with the savepoint.
+            // Rolling back to the savepoint discarded the earlier settings.
             let again =
                 (0..done).filter(|number| questions[*number].sets()).map(|number| texts[number].as_str());
             let before: Vec<&str> = [begin, &limit].into_iter().chain(again).collect();
@@ -104,15 +103,15 @@ impl ReadTx<'_> {
             let rest = texts[done..].iter().map(String::as_str);
             let message: Vec<&str> = before.iter().copied().chain(rest).chain([end]).collect();
             let (answered, failed) = self.send(&message).await;
-            // What goes wrong before or behind the questions ends the transaction, and so does a lost connection.
+            // A failure outside the questions aborts the transaction, and so does a lost connection.
             let in_question = (before.len()..message.len() - 1).contains(&answered.len());
             answers.extend(answered.into_iter().skip(before.len()).take(questions.len() - done).map(Ok));
             let Some(error) = failed else { return answers };
-            let over = !in_question || error.as_database_error().is_none();
+            let aborted = !in_question || error.as_database_error().is_none();
             if answers.len() < questions.len() {
                 answers.push(Err(error));
             }
-            if over {
+            if aborted {
                 self.broken = true;
                 return answers;
             }
@@ -121,5 +120,5 @@ impl ReadTx<'_> {
     }
 }
 
-/// How long something may take that is good to know and not needed.
+/// The time limit for queries whose result is useful but optional.
 pub(in crate::store) const IN_TIME: Duration = Duration::from_millis(500);

@@ -1,8 +1,9 @@
-//! Several statements as one message, where their number would cost more than they do.
+//! Sends several statements in one message, for cases where round trips cost more than the statements.
 //!
-//! A statement with parameters takes two round trips, and each end has to wake up for each. The simple protocol takes
-//! any number of statements at once, but no parameters; so they are written into the text, in one place, from types
-//! that can only be written one way. For ids, numbers and names of our own making; what somebody typed goes the other way.
+//! A statement with parameters takes two round trips, and each one wakes up both ends. The simple protocol accepts any
+//! number of statements at once, but no parameters. Values are therefore written into the text, only here, and only
+//! from types with an unambiguous literal. Use this for ids, numbers and our own names. User input is bound as a
+//! parameter, or hex-encoded by [`Inline::typed`].
 
 use std::fmt::Write;
 use std::time::{Duration, Instant};
@@ -17,12 +18,12 @@ use super::read::ReadTx;
 use crate::domain::tools::instant::Instant as Time;
 use crate::error::Result;
 
-/// Begins conditions that a statement needs only where more is asked than an [`Inline`] one can hold.
+/// Starts a section of filter conditions that an [`Inline`] statement omits.
 const MORE: &str = "-- where more is asked:";
-/// Ends them.
+/// Ends that section.
 const END: &str = "-- end";
 
-/// A statement from one of the `.sql` files with what its parameters stand for.
+/// A statement from a `.sql` file, with the values of its parameters.
 pub struct Inline {
     sql: &'static str,
     values: Vec<String>,
@@ -30,17 +31,17 @@ pub struct Inline {
 }
 
 impl Inline {
-    /// A statement whose parameters come next, in their order.
+    /// Starts a statement. Add its parameters in order.
     pub(in crate::store) fn new(sql: &'static str) -> Self {
         Self { sql, values: Vec::new(), sets: false }
     }
 
-    /// Whether it is there to be answered.
+    /// Whether the statement is run for its result.
     pub(super) fn asks(&self) -> bool {
         !self.sets && !self.sql.is_empty()
     }
 
-    /// Whether it is there for what it does to the transaction.
+    /// Whether the statement changes a setting of the transaction.
     pub(super) fn sets(&self) -> bool {
         self.sets
     }
@@ -49,85 +50,79 @@ impl Inline {
         Self { sets: true, ..self }
     }
 
-    /// The time limit of each of the statements that follow in the transaction.
+    /// Sets the timeout for each later statement of the transaction.
     pub(in crate::store) fn limit(limit: Duration) -> Self {
         let milliseconds = limit.as_millis().max(1).to_string();
         Self::new(sql!("postgres/session/limit.sql")).name(&milliseconds).setting()
     }
 
-    /// An id.
     pub(in crate::store) fn id(mut self, id: Uuid) -> Self {
         self.values.push(format!("'{id}'::uuid"));
         self
     }
 
-    /// Ids.
     pub(in crate::store) fn ids(mut self, ids: &[Uuid]) -> Self {
         let ids: Vec<String> = ids.iter().map(Uuid::to_string).collect();
         self.values.push(format!("'{{{}}}'::uuid[]", ids.join(",")));
         self
     }
 
-    /// Numbers.
     pub(in crate::store) fn ints(mut self, numbers: &[i32]) -> Self {
         let numbers: Vec<String> = numbers.iter().map(i32::to_string).collect();
         self.values.push(format!("'{{{}}}'::int[]", numbers.join(",")));
         self
     }
 
-    /// A number.
     pub(in crate::store) fn int(mut self, number: i32) -> Self {
         self.values.push(format!("({number})"));
         self
     }
 
-    /// What another statement answers, which has one value.
+    /// Adds a scalar subquery.
     pub(in crate::store) fn answer(mut self, question: &Self) -> Self {
         self.values.push(format!("({})", question.text()));
         self
     }
 
-    /// A moment.
     pub(in crate::store) fn time(mut self, time: Time) -> Self {
         self.values.push(format!("'{time}'::timestamptz"));
         self
     }
 
-    /// A text that somebody may have typed: by its bytes, which can be written in one way only.
+    /// Adds text that may be user input. It is hex-encoded, so it needs no escaping.
     pub(in crate::store) fn typed(mut self, text: &str) -> Self {
         let bytes: String = text.bytes().map(|byte| format!("{byte:02x}")).collect();
         self.values.push(format!("convert_from(decode('{bytes}', 'hex'), 'UTF8')"));
         self
     }
 
-    /// A span of time.
     pub(in crate::store) fn interval(mut self, span: Duration) -> Self {
         self.values.push(format!("'{} milliseconds'::interval", span.as_millis()));
         self
     }
 
-    /// Parameters that stand for nothing.
     pub(in crate::store) fn nulls(mut self, count: usize) -> Self {
         self.values.extend(std::iter::repeat_n("NULL".to_owned(), count));
         self
     }
 
-    /// A condition.
     pub(in crate::store) fn flag(mut self, flag: bool) -> Self {
         self.values.push(flag.to_string());
         self
     }
 
-    /// A name or a setting of our own making.
+    /// Adds a name or setting that this program generated.
     pub(in crate::store) fn name(mut self, name: &str) -> Self {
-        // Escapes are spelled out, so that it does not matter what the server takes a backslash for.
+        // An E'' literal works regardless of `standard_conforming_strings`.
         let escaped = name.replace('\\', r"\\").replace('\'', r"\'");
         self.values.push(format!("E'{escaped}'"));
         self
     }
 
-    /// The text with the parameters in their places. Comments go first: a name in one could end it; and so does what stands
-    /// between [`MORE`] and [`END`], which is about things that people type.
+    /// Renders the statement with its parameters filled in.
+    ///
+    /// Comments are stripped first, because a value containing a newline could break out of one. The user's filters
+    /// between [`MORE`] and [`END`] are stripped too.
     pub(in crate::store) fn text(&self) -> String {
         let mut text = String::with_capacity(self.sql.len());
         let mut more = false;
@@ -159,8 +154,7 @@ impl Inline {
 }
 
 impl ReadTx<'_> {
-    /// The rows of several statements, statement by statement. Their columns come as text. A statement without SQL
-    /// gives none.
+    /// Returns the rows of each statement, with columns in text format. An empty statement yields no rows.
     pub(in crate::store) async fn batch<const N: usize>(
         &mut self,
         doing: &str,
@@ -173,7 +167,7 @@ impl ReadTx<'_> {
         let texts = statements.each_ref().map(Inline::text);
         let (answered, failed) = self.send(&texts.each_ref().map(String::as_str)).await;
         if let Some(error) = failed {
-            return Err(self.ran_into(doing, error));
+            return Err(self.abort_with(doing, error));
         }
         debug!(statements = N, elapsed = ?begun.elapsed(), "{doing}");
         let mut results = std::array::from_fn(|_| Vec::new());
@@ -181,7 +175,7 @@ impl ReadTx<'_> {
         Ok(results)
     }
 
-    /// Sends statements as one message: the rows of those that were answered in full, and what the next one ran into.
+    /// Sends statements as one message. Returns the rows of those that completed, and the error of the next, if any.
     pub(super) async fn send(&mut self, statements: &[&str]) -> (Vec<Vec<PgRow>>, Option<sqlx::Error>) {
         let mut text = std::mem::take(&mut self.settings);
         let mut settling = !text.is_empty();
@@ -195,7 +189,7 @@ impl ReadTx<'_> {
         let mut rows = Vec::new();
         let mut stream = sqlx::raw_sql(AssertSqlSafe(text)).fetch_many(&mut *self.connection);
         loop {
-            // The server passes over what is empty without a word.
+            // The server sends no response for an empty statement.
             while !settling && statements.get(answered.len()).is_some_and(|next| next.trim().is_empty()) {
                 answered.push(Vec::new());
             }
@@ -216,7 +210,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn parameters_stand_where_they_are_named_and_nowhere_else() {
+    fn parameters_are_substituted_only_outside_comments() {
         let (a, b) = (Uuid::from_u128(1), Uuid::from_u128(2));
         let statement = Inline::new("-- $1 ids\nSELECT $2, $1 -- and $3\nWHERE x = $3 OR $4 OR $10")
             .ids(&[a, b])

@@ -1,4 +1,4 @@
-//! Stopping a statement that nobody waits for any more: a dropped query keeps running on the server.
+//! Cancels abandoned statements. A dropped query would otherwise keep running on the server.
 
 use std::time::Duration;
 
@@ -9,9 +9,10 @@ use super::progress::{Backend, Progress};
 use super::read::statement;
 use crate::domain::tools::instant::Instant;
 
-/// Cancels what the backends do, over a connection of its own, each only while it is still in the transaction
-/// that was ours: behind a pooler it may serve another client by now. Best effort: when the server
-/// cannot be reached, the server notices the closed connection by itself.
+/// Cancels the statements of `backends` over a new connection.
+///
+/// A backend is cancelled only if it is still in our transaction, because behind a pooler it may serve another client
+/// by now. This is best effort: if the server is unreachable, it notices the closed connection by itself.
 pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) {
     let (Some(server), false) = (progress.server(), backends.is_empty()) else { return };
     let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else { return };

@@ -1,4 +1,4 @@
-//! A transaction that may change rows, and what is known of the change.
+//! The transaction that may change rows, and the request that describes the change.
 
 use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
@@ -27,13 +27,9 @@ pub enum Mode {
 pub struct Request {
     /// A UUIDv7, so that operations sort by time.
     pub operation_id: Uuid,
-    /// What is done.
     pub action: Action,
-    /// Who does it.
     pub actor: Actor,
-    /// Why.
     pub reason: String,
-    /// The ticket of the incident.
     pub ticket: Option<String>,
     /// What was selected: ids or filter.
     pub selection: Value,
@@ -41,7 +37,7 @@ pub struct Request {
     pub parameters: Value,
     /// The command line after redaction.
     pub argv: Vec<String>,
-    /// What the operator named, so that the record of a failure has it too.
+    /// The ids as the operator gave them, so that the record of a failure can list them too.
     pub named: Vec<String>,
 }
 
@@ -59,11 +55,11 @@ pub struct AuditedTx<'c> {
     operation_id: Uuid,
     parameters: Value,
     pub(in crate::store) mode: Mode,
-    /// The first item of the chunk that this transaction does, by which the chunk is known.
+    /// The ordinal of the first item of this transaction's chunk, which identifies the chunk.
     chunk: Option<i32>,
-    /// Items whose record is whole already, by ordinal.
+    /// The ordinals of items that are already fully recorded.
     recorded: BTreeSet<i32>,
-    /// Under which the server remembers the fate of the transaction; known once there is something to remember.
+    /// The server's transaction id, used to look up the result of a lost commit. Set once there is something to commit.
     pub(in crate::store) xid: Option<String>,
 }
 
@@ -82,19 +78,18 @@ impl<'c> DerefMut for AuditedTx<'c> {
 }
 
 impl<'c> AuditedTx<'c> {
-    /// `Mode::Apply` also for a change that brings its own transaction and commits it with the record.
+    /// Pass `Mode::Apply` also if the caller manages the transaction and commits it with the record.
     pub(in crate::store) fn of(read: ReadTx<'c>, request: &Request, mode: Mode) -> Self {
         let (operation_id, parameters) = (request.operation_id, request.parameters.clone());
         Self { read, operation_id, parameters, mode, chunk: None, recorded: BTreeSet::new(), xid: None }
     }
 
-    /// The operation that this transaction belongs to.
     pub fn operation_id(&self) -> Uuid {
         self.operation_id
     }
 
-    /// The options as they are recorded, now that it is known what they come to: a time at the server's clock,
-    /// a generation that was looked up.
+    /// Replaces the recorded options with their resolved values, such as a time on the server's clock or a generation
+    /// that was looked up.
     pub fn resolve_parameters(&mut self, parameters: Value) {
         self.parameters = parameters;
     }
@@ -103,37 +98,36 @@ impl<'c> AuditedTx<'c> {
         &self.parameters
     }
 
-    /// Says which is the first item that the transaction settles.
+    /// Marks this transaction as the chunk that starts at item `first`.
     pub fn begin_chunk(&mut self, first: i32) {
         self.chunk = Some(first);
     }
 
-    /// The first item that the transaction settles, where it does a part of an operation.
+    /// The first item of the chunk, if this transaction performs only part of an operation.
     pub fn chunk(&self) -> Option<i32> {
         self.chunk
     }
 
-    /// Says that the record of these items is whole.
+    /// Marks these items as fully recorded.
     pub(in crate::store) fn mark_recorded(&mut self, ordinals: impl IntoIterator<Item = i32>) {
         self.recorded.extend(ordinals);
     }
 
-    /// Whether nothing more is to be recorded about an item.
     pub(in crate::store) fn is_recorded(&self, ordinal: i32) -> bool {
         self.recorded.contains(&ordinal)
     }
 
-    /// Whether all of it is rolled back in the end: ids that it makes name nothing afterwards.
+    /// Whether the transaction will be rolled back, in which case the ids it generates refer to nothing.
     pub fn is_dry_run(&self) -> bool {
         self.mode == Mode::DryRun
     }
 
-    /// Makes it a dry run: there is nothing to keep.
+    /// Turns the transaction into a dry run.
     pub(in crate::store) fn keep_nothing(&mut self) {
         self.mode = Mode::DryRun;
     }
 
-    /// Runs a statement that changes rows; gives the number of rows.
+    /// Runs a statement and returns the number of rows it changed.
     pub(in crate::store) async fn execute(&mut self, doing: &str, statement: Statement<'_>) -> Result<u64> {
         let begun = Instant::now();
         let done =
@@ -142,11 +136,10 @@ impl<'c> AuditedTx<'c> {
         Ok(done.rows_affected())
     }
 
-    /// Does something that the server may refuse ([`ExitStatus::Failed`]): what was done of it is taken back then, and
-    /// the inner error says why. The rest of the transaction stays.
+    /// Runs `work` in a savepoint.
     ///
-    /// # Errors
-    /// What else `work` runs into.
+    /// If the server refuses it ([`ExitStatus::Failed`]), only `work` is rolled back and the inner error says why. Any
+    /// other failure is returned as the outer error.
     pub async fn attempt<T>(&mut self, work: impl AsyncFnOnce(&mut Self) -> Result<T>) -> Result<Result<T>> {
         let recorded = self.recorded.clone();
         self.read.control("set a savepoint", "SAVEPOINT attempt").await?;

@@ -1,7 +1,6 @@
-//! Opens a connection to the first server of a target that answers and will do.
+//! Connects to the first suitable server of a target.
 //!
-//! Knows sqlx and [`ConnectTarget`]; asks a server nothing but what it is. Every failure becomes an error with a message
-//! and a hint of its own.
+//! The only query sent from here asks for the server's role. Each kind of failure gets its own message and hint.
 
 mod failure;
 
@@ -16,7 +15,7 @@ use sqlx::{ConnectOptions, Connection, Row};
 use crate::error::{Error, Result};
 use crate::settings::{ConnectTarget, Host, RootCertificates, SslMode, WantedServer};
 
-/// The name under which our sessions stand in `pg_stat_activity`.
+/// The name of our sessions in `pg_stat_activity`.
 pub const APPLICATION_NAME: &str = "whizbang-cli";
 
 /// The first server of the target in sqlx's terms. A host that has no address yet is looked up by sqlx.
@@ -47,14 +46,14 @@ pub fn options(target: &ConnectTarget) -> PgConnectOptions {
         None => options,
     };
     let options = match &server.host.value {
-        // The certificate has to be for it, whatever the address.
+        // The certificate must match this name, whatever the address.
         Host::Tcp(name) => options.host(name),
-        // The host is not used then, but shows in logs.
+        // The host is unused with a socket, but appears in logs.
         Host::Socket(folder) => options.host("localhost").socket(folder),
     };
     let options = match target.root_certificates.as_ref().map(|roots| &roots.value) {
         Some(RootCertificates::File(path)) => options.ssl_root_cert(path),
-        // No certificate of our own leaves those of the system.
+        // An empty list leaves only the system's certificates.
         Some(RootCertificates::System) | None => options.ssl_root_cert_from_pem(Vec::new()),
     };
     let options = match (&target.client_certificate, &target.client_key) {
@@ -80,20 +79,18 @@ fn ssl_mode(mode: SslMode) -> PgSslMode {
     }
 }
 
-/// A connection, and the one server of the target that it leads to, with its address.
+/// A connection that is logged in.
 #[derive(Debug)]
 pub struct Opened {
-    /// The connection, logged in.
     pub connection: PgConnection,
-    /// Where any further connection gets to the same server.
+    /// The target narrowed to this server and address, so that further connections reach the same server.
     pub target: ConnectTarget,
 }
 
-/// Opens a connection to the first server that answers and will do, and logs in; waits for each address `limit` at most.
+/// Connects and logs in to the first suitable server, waiting at most `limit` for each address.
 ///
-/// # Errors
-/// Unavailable (8), with what was wrong (not there, refused the login, no such database, full,
-/// starting) and what to do; configuration (78) for unusable certificate files. No message holds a password.
+/// Fails with unavailable (8), a cause and a hint, or with configuration (78) if certificate files are unusable.
+/// Messages never contain a password.
 pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
     let mut servers: Vec<_> = target.servers().collect();
     if target.shuffled.value {
@@ -105,36 +102,36 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
     for server in servers {
         match reach(&target.on(server), limit).await {
             Ok(opened) if wanted.value == WantedServer::Any => return Ok(opened),
-            Ok(mut opened) => match standing(&mut opened, limit).await {
-                Ok(standing) if standing.suits(wanted.value) => return Ok(opened),
+            Ok(mut opened) => match server_role(&mut opened, limit).await {
+                Ok(server_role) if server_role.suits(wanted.value) => return Ok(opened),
                 Ok(_) if wanted.value == WantedServer::PreferStandby => spare = spare.or(Some(opened)),
-                Ok(standing) => {
-                    failures.push(failure::unwanted(&opened.target, standing.name(), wanted));
-                    // Whether it hears the goodbye does not matter.
+                Ok(server_role) => {
+                    failures.push(failure::unwanted(&opened.target, server_role.name(), wanted));
+                    // A failure to close the connection is harmless.
                     let _ = opened.connection.close().await;
                 }
                 Err(error) => failures.push(error),
             },
-            Err(Unreached::Refused(error)) => return spare.ok_or(error),
-            Err(Unreached::Away(error)) => failures.push(error),
+            Err(ConnectFailure::Refused(error)) => return spare.ok_or(error),
+            Err(ConnectFailure::Away(error)) => failures.push(error),
         }
     }
     spare.ok_or_else(|| failure::all(failures))
 }
 
 /// Why a server was not reached.
-enum Unreached {
-    /// It is not there, or serves nobody now: another may.
+enum ConnectFailure {
+    /// The server is down or not accepting clients. Another one may work.
     Away(Error),
-    /// It answered, and another would say the same.
+    /// The server refused us for a reason that applies to the others too.
     Refused(Error),
 }
 
 /// Tries the addresses of the target's only server one after the other.
-async fn reach(target: &ConnectTarget, limit: Duration) -> Result<Opened, Unreached> {
-    let silent = || Unreached::Away(failure::silent(target, limit));
+async fn reach(target: &ConnectTarget, limit: Duration) -> Result<Opened, ConnectFailure> {
+    let silent = || ConnectFailure::Away(failure::silent(target, limit));
     let looked_up = tokio::time::timeout(limit, addresses(target)).await.map_err(|_| silent())?;
-    let mut places = looked_up.map_err(|cause| Unreached::Away(failure::unknown_host(target, cause)))?;
+    let mut places = looked_up.map_err(|cause| ConnectFailure::Away(failure::unknown_host(target, cause)))?;
     if target.shuffled.value {
         shuffle(&mut places);
     }
@@ -143,16 +140,16 @@ async fn reach(target: &ConnectTarget, limit: Duration) -> Result<Opened, Unreac
         last = Some(match tokio::time::timeout(limit, options(&target).connect()).await {
             Ok(Ok(connection)) => return Ok(Opened { connection, target }),
             Ok(Err(cause)) if failure::is_final(&cause) => {
-                return Err(Unreached::Refused(failure::explain(&target, cause)));
+                return Err(ConnectFailure::Refused(failure::explain(&target, cause)));
             }
-            Ok(Err(cause)) => Unreached::Away(failure::explain(&target, cause)),
+            Ok(Err(cause)) => ConnectFailure::Away(failure::explain(&target, cause)),
             Err(_) => silent(),
         });
     }
     Err(last.unwrap_or_else(silent))
 }
 
-/// The target at each address of its only server.
+/// Resolves the target's only server into one target per address.
 async fn addresses(target: &ConnectTarget) -> io::Result<Vec<ConnectTarget>> {
     let server = &target.server;
     let name = match &server.host.value {
@@ -166,19 +163,18 @@ async fn addresses(target: &ConnectTarget) -> io::Result<Vec<ConnectTarget>> {
     Ok(found.map(|address| target.clone().at(address.ip())).collect())
 }
 
-/// Every state of the standard library's hasher is another, which is random enough to spread connections.
+/// Each `RandomState` has different keys, which is random enough to spread connections.
 fn shuffle<T>(items: &mut [T]) {
     items.sort_by_cached_key(|_| RandomState::new().hash_one(()));
 }
 
-/// What a server is.
 #[derive(Clone, Copy)]
-struct Standing {
+struct ServerRole {
     standby: bool,
     read_only: bool,
 }
 
-impl Standing {
+impl ServerRole {
     fn suits(self, wanted: WantedServer) -> bool {
         match wanted {
             WantedServer::Any => true,
@@ -198,12 +194,12 @@ impl Standing {
     }
 }
 
-async fn standing(opened: &mut Opened, limit: Duration) -> Result<Standing> {
+async fn server_role(opened: &mut Opened, limit: Duration) -> Result<ServerRole> {
     let ask = sqlx::raw_sql(sql!("postgres/session/standing.sql")).fetch_one(&mut opened.connection);
     let answer =
         tokio::time::timeout(limit, ask).await.map_err(|_| failure::silent(&opened.target, limit))?;
     let read = |row: sqlx::postgres::PgRow| {
-        Ok(Standing { standby: row.try_get("standby")?, read_only: row.try_get("read_only")? })
+        Ok(ServerRole { standby: row.try_get("standby")?, read_only: row.try_get("read_only")? })
     };
     answer.and_then(read).map_err(|error| super::failure::failure("ask whether this is the primary", error))
 }

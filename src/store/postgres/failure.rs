@@ -1,4 +1,4 @@
-//! sqlx's errors as ours: each SQLSTATE that an operator can meet gets its exit code and its hint.
+//! Converts sqlx errors. Each SQLSTATE that an operator may see gets an exit code and a hint.
 
 use sqlx::postgres::PgDatabaseError;
 
@@ -15,7 +15,7 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     else {
         return driver_failure(doing, error);
     };
-    // It is asked along with other things, and nothing else of these would say that it is about who is alive.
+    // This function is called inside other queries, whose descriptions would hide that the liveness check failed.
     let doing =
         if [Some(database.message()), database.r#where()].iter().flatten().any(|told| told.contains(RULE)) {
             "ask the service's function wh_instance_is_live which instances are alive"
@@ -41,7 +41,7 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     failure.because(Refusal { code: database.code().to_owned(), message: database.message().to_owned() })
 }
 
-/// What the server said, without the place in its own source that the driver adds.
+/// The server's error, without the source location that the driver adds.
 #[derive(Debug, thiserror::Error)]
 #[error("{message}")]
 pub struct Refusal {

@@ -1,4 +1,4 @@
-//! What the schemas of a database have, as data; what it means for the service is told where the service is known.
+//! Plain data about what a database's schemas contain. `store::service` interprets it.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,29 +9,29 @@ pub struct Capabilities {
     pub service: String,
     /// Every schema of the database that has wh_outbox.
     pub services: Vec<String>,
-    /// Tables without their schema, with their columns where the program adapts to these.
+    /// Unqualified table names, with their columns for those tables where the program adapts to them.
     pub tables: BTreeMap<String, BTreeSet<String>>,
-    /// What does something to rows that are put into the service's tables and this program does not know: columns with
-    /// defaults, triggers.
+    /// Triggers and columns with defaults that affect inserts into the service's tables and that this program does not
+    /// know.
     pub unknown: Vec<String>,
     /// Era B: the dead letters are in `public`, shared by all services of the database.
     pub dead_letters_in_public: bool,
-    /// `public` has dead letters besides those of the service: copies of when all were there (facts §0).
+    /// `public` still has copies of dead letters from the time when all services kept them there (facts §0).
     pub dead_letters_left_in_public: bool,
     /// The role may not use the service's schema.
     pub locked_out: bool,
-    /// Our own schema `whizbang_operator` is there.
+    /// Our own schema `whizbang_operator` exists.
     pub operator_schema: bool,
-    /// It has `approvals`, and with it all that this version of the program needs.
+    /// Our schema has `approvals`, and therefore everything this version requires.
     pub approvals: bool,
-    /// It has `findings`, which the checks of invariants keep.
+    /// Our schema has `findings`, which invariant checks maintain.
     pub findings: bool,
-    /// It has `repairs`, by which a repair of a saga is made once.
+    /// Our schema has `repairs`, which ensures that a saga repair runs only once.
     pub repairs: bool,
-    /// It has `pruned`: what images of rows went, and by which operation.
+    /// Our schema has `pruned`, which records the row images that each prune removed.
     pub operator_retention: bool,
-    /// This role may read the records of operations there.
+    /// This role may read the operation records.
     pub operations_readable: bool,
-    /// Of the tables that the service got late, those that this role may read: a grant may be older than they are.
+    /// The service's newer tables that this role may read. Its grants may predate them.
     pub late_tables_readable: BTreeSet<String>,
 }

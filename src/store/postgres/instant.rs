@@ -62,24 +62,12 @@ fn parse(text: &str) -> Option<Instant> {
     }
     let (text, before_christ) = text.strip_suffix(" BC").map_or((text, false), |text| (text, true));
     let (date, time) = text.strip_suffix("+00")?.split_once(' ')?;
-    let mut date = date.splitn(3, '-').map(str::parse::<i64>);
-    let (year, month, day) = (date.next()?.ok()?, date.next()?.ok()?, date.next()?.ok()?);
+    let (year, date) = date.split_once('-')?;
+    let (month, day) = date.split_once('-')?;
+    let year: i64 = year.parse().ok()?;
     // The year before 1 is 1 BC.
     let year = if before_christ { 1 - year } else { year };
-    let (time, fraction) = time.split_once('.').unwrap_or((time, ""));
-    let mut time = time.splitn(3, ':').map(str::parse::<i64>);
-    let (hours, minutes, seconds) = (time.next()?.ok()?, time.next()?.ok()?, time.next()?.ok()?);
-    let micros: i64 = format!("{fraction:0<6}").parse().ok()?;
-    let seconds = ((days(year, month, day) * 24 + hours) * 60 + minutes) * 60 + seconds;
-    Some(Instant::from_pg_micros(seconds.checked_mul(1_000_000)?.checked_add(micros)?))
-}
-
-/// Days since 2000-01-01 in the Gregorian calendar, for any year: chrono ends before PostgreSQL does.
-fn days(year: i64, month: i64, day: i64) -> i64 {
-    // Years that begin in March, so that the leap day is the last.
-    let (year, month) = if month > 2 { (year, month - 3) } else { (year - 1, month + 9) };
-    let leap_days = year.div_euclid(4) - year.div_euclid(100) + year.div_euclid(400);
-    year * 365 + leap_days + (month * 153 + 2) / 5 + day - 1 - 730_425
+    Instant::from_date(year, month.parse().ok()?, day.parse().ok()?, time.parse().ok()?)
 }
 
 #[cfg(test)]

@@ -1,9 +1,9 @@
-//! Locks by name, for what must not run twice at once: a command that goes on for long, or one that cron starts.
+//! Named locks that keep long-running or cron-started commands from running twice at once.
 //!
-//! A lock of a session does not hold behind a pooler in transaction mode, which hands the session to others. So this one is a
-//! lock of a transaction, on a connection of its own that does nothing else: a pooler keeps the server's session for it as long
-//! as the transaction lasts. It names no table, has no snapshot and no transaction id, so that it holds up neither vacuum nor a
-//! deploy; what it costs is one connection. It ends with the process, however that ends.
+//! Session locks do not work behind a pooler in transaction mode, which hands the session to other clients. These are
+//! therefore transaction locks on a dedicated connection, which a pooler pins until the transaction ends. The
+//! transaction touches no table and has no snapshot or transaction id, so it blocks neither vacuum nor a deploy. It
+//! costs one connection, and is released however the process exits.
 
 use std::time::Duration;
 
@@ -16,35 +16,32 @@ use super::read::statement;
 use super::session::Store;
 use crate::error::{Error, ExitStatus, Result};
 
-/// How long a server that is there takes at the most to say so.
-const ANSWER: Duration = Duration::from_secs(10);
+/// How long a live server may take to answer a ping.
+const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Locks that are held as long as this is there.
+/// Holds its locks until it is dropped.
 #[must_use = "the locks end with it"]
 pub struct NamedLock {
     connection: PgConnection,
 }
 
-/// Whether all of some locks could be had.
 pub enum Attempt {
-    /// They are held.
     Held(NamedLock),
-    /// Another process holds the one of this name, and none was taken.
+    /// Another process holds the lock with this name, so no lock was acquired.
     Taken(String),
 }
 
 impl Store {
-    /// Takes the locks of these names, or none of them, without waiting. The names are of this database, and of all programs
-    /// of ours that use it. Of several servers the store keeps to the one that has the locks.
+    /// Takes all of the named locks or none, without waiting. This needs a second connection.
     ///
-    /// # Errors
-    /// Unavailable (8) when there is no second connection to be had; what the server runs into.
+    /// Names are per database and shared by all of our processes. If the target has several servers, the store sticks
+    /// to the one that holds the locks.
     pub async fn try_lock(&mut self, names: &[String]) -> Result<Attempt> {
         let doing = "take the lock of its name";
         let connect::Opened { mut connection, target } =
             connect::open(self.target(), self.limits().connect).await?;
         self.stay_on(target);
-        // Read committed is said, for a default of repeatable read would keep a snapshot.
+        // The level is explicit because a default of repeatable read would hold a snapshot.
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY";
         sqlx::raw_sql(begin).execute(&mut connection).await.map_err(|error| failure(doing, error))?;
         let lasting = statement(sql!("postgres/named_lock/last.sql"));
@@ -67,13 +64,10 @@ impl Store {
 }
 
 impl NamedLock {
-    /// Fails unless the locks are still held: they are lost with their connection.
-    ///
-    /// # Errors
-    /// Unavailable (8).
+    /// Fails with unavailable (8) if the connection was lost, and the locks with it.
     pub async fn still_held(&mut self) -> Result<()> {
         let ask = statement(sql!("postgres/named_lock/ping.sql")).execute(&mut self.connection);
-        match tokio::time::timeout(ANSWER, ask).await {
+        match tokio::time::timeout(PING_TIMEOUT, ask).await {
             Ok(Ok(_)) => Ok(()),
             _ => Err(Error::new(
                 ExitStatus::Unavailable,

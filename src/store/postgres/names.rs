@@ -1,6 +1,6 @@
-//! Names of schemas and roles as SQL takes them. Knows no schema.
+//! Quoting of schema and role names.
 
-/// The name as a quoted identifier, whatever is in it.
+/// Quotes any name as an SQL identifier.
 pub fn quoted(name: &str) -> String {
     format!("\"{}\"", name.replace('"', "\"\""))
 }

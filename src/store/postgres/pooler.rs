@@ -1,4 +1,4 @@
-//! Whether a pooler stands between us and the server.
+//! Detects a pooler between us and the server.
 
 use sqlx::postgres::{PgConnection, PgDatabaseError, PgSslMode};
 use sqlx::{Connection, Row};
@@ -11,16 +11,13 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::settings::SslMode;
 
 impl Store {
-    /// Whether the connection goes straight to the server. A session is opened with a setting of our own:
-    /// a server keeps it; a pooler either refuses it or opens its session to the server without it.
+    /// Whether the connection goes straight to the server.
     ///
-    /// A pooler that hands every start-up setting on, in session mode, cannot be told from the server.
-    ///
-    /// # Errors
-    /// Unavailable (8) when there is no connection to be had at all.
+    /// Opens a session with a custom start-up setting. A server keeps it, while a pooler refuses or drops it. A pooler
+    /// in session mode that forwards all start-up settings cannot be detected.
     pub async fn is_direct(&mut self) -> Result<bool> {
         let Limits { connect: limit, .. } = self.limits();
-        // Which of several servers it is has to be known before.
+        // Connect first, to decide which of several servers is meant.
         self.connection().await?;
         let target = self.target().clone();
         let options = connect::options(&target).options([("whizbang.direct", "yes")]);
@@ -28,7 +25,7 @@ impl Store {
         let mut connection = match attempt {
             Ok(Ok(connection)) => connection,
             Ok(Err(error)) if refuses_settings(&error) => return Ok(false),
-            // Whatever else is wrong is explained by the connection that everything goes over.
+            // Let the ordinary way of connecting explain any other failure.
             _ => connect::open(&target, limit).await?.connection,
         };
         let doing = "learn whether a pooler stands between";
@@ -37,16 +34,13 @@ impl Store {
             .await
             .map_err(|error| failure(doing, error))?;
         let direct: Option<bool> = row.try_get("direct").map_err(|error| failure(doing, error))?;
-        // Nothing is lost with a session that does not say goodbye.
+        // A failure to close the connection is harmless.
         let _ = connection.close().await;
         Ok(direct.unwrap_or(false))
     }
 
-    /// Whether the connection to the server, or to the pooler before it, is encrypted. The server knows that of its own
-    /// connections alone, which behind a pooler are not ours.
-    ///
-    /// # Errors
-    /// Unavailable (8).
+    /// Whether our connection is encrypted. We cannot ask the server, because behind a pooler it sees only the pooler's
+    /// connection.
     pub async fn is_encrypted(&self) -> Result<bool> {
         let target = self.target();
         match target.effective_sslmode() {
@@ -54,7 +48,7 @@ impl Store {
             SslMode::Allow | SslMode::Prefer => {}
             SslMode::Require | SslMode::VerifyCa | SslMode::VerifyFull => return Ok(true),
         }
-        // What is preferred is tried first, so that it is there where it can be demanded.
+        // These modes try TLS first, so they use it whenever requiring it succeeds.
         let options = connect::options(target).ssl_mode(PgSslMode::Require);
         match tokio::time::timeout(self.limits().connect, PgConnection::connect_with(&options)).await {
             Ok(Ok(connection)) => {
@@ -69,10 +63,7 @@ impl Store {
         }
     }
 
-    /// Fails where a pooler stands between: migrations take a connection of their own.
-    ///
-    /// # Errors
-    /// Configuration (78); unavailable (8).
+    /// Fails with configuration (78) behind a pooler, because migrations need a direct connection.
     pub async fn require_direct(&mut self) -> Result<()> {
         if self.is_direct().await? {
             return Ok(());

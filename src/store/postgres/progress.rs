@@ -1,4 +1,4 @@
-//! What the connection is doing right now, for whoever has to interrupt it.
+//! Tracks what the connection is doing, so that it can be interrupted safely.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -6,7 +6,6 @@ use uuid::Uuid;
 
 use crate::settings::ConnectTarget;
 
-/// Where a transaction is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Phase {
     /// No transaction.
@@ -18,7 +17,7 @@ pub enum Phase {
     Committing,
 }
 
-/// What is under way beyond one transaction, so that what is committed of it is not all.
+/// Work that spans several transactions, and so may be only partly committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unfinished {
     /// An operation of many items.
@@ -27,7 +26,7 @@ pub enum Unfinished {
     Repair,
 }
 
-/// The running transaction, as it described itself. Shared between the work and its interrupter.
+/// The state of the running transaction, shared with the interrupt handler.
 #[derive(Clone, Debug, Default)]
 pub struct Progress(Arc<Mutex<State>>);
 
@@ -38,14 +37,13 @@ struct State {
     operation: Option<Uuid>,
     unfinished: Option<Unfinished>,
     server: Option<ConnectTarget>,
-    /// Those of the other connections of the same command.
+    /// The command's other connections.
     others: Vec<Progress>,
 }
 
 /// Identifies a backend's transaction, so that a pooler cannot make us cancel somebody else's.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Backend {
-    /// Process id of the backend.
     pub pid: i32,
     /// The transaction's start (its `now()`), as PostgreSQL's raw microseconds.
     pub started: i64,
@@ -56,7 +54,6 @@ impl Progress {
         change(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The server that the connection leads to.
     pub(in crate::store) fn server(&self) -> Option<ConnectTarget> {
         self.with(|state| state.server.clone())
     }
@@ -65,7 +62,6 @@ impl Progress {
         self.with(|state| state.server = Some(server));
     }
 
-    /// The phase now.
     pub fn phase(&self) -> Phase {
         self.with(|state| state.phase)
     }
@@ -75,24 +71,23 @@ impl Progress {
         self.with(|state| state.operation)
     }
 
-    /// What is under way, between its transactions as well.
+    /// The work in progress. It stays set between transactions.
     pub fn unfinished(&self) -> Option<Unfinished> {
         self.with(|state| state.unfinished)
     }
 
-    /// Says what is under way from here on.
     pub fn under_way(&self, unfinished: Option<Unfinished>) {
         self.with(|state| state.unfinished = unfinished);
     }
 
-    /// That of another connection, which is interrupted together with this one.
+    /// Registers another connection, to be interrupted together with this one.
     pub(in crate::store) fn another(&self) -> Self {
         let another = Self::default();
         self.with(|state| state.others.push(another.clone()));
         another
     }
 
-    /// The backends of the open transactions: its own, and those of the other connections that commit nothing right now.
+    /// The backends to cancel: this connection's, and those of other open transactions that are not committing.
     pub fn backends(&self) -> Vec<Backend> {
         let (own, others) = self.with(|state| (state.backend.clone(), state.others.clone()));
         let open = others.iter().filter(|other| other.phase() == Phase::Open);

@@ -1,4 +1,4 @@
-//! A read transaction: what repository functions that only look take.
+//! The read-only transaction, and the decoding of rows.
 
 use std::fmt;
 use std::time::{Duration, Instant};
@@ -39,11 +39,11 @@ pub struct ReadTx<'c> {
     pub(in crate::store) connection: &'c mut PgConnection,
     pub(in crate::store) capabilities: Capabilities,
     pub(in crate::store) now: Time,
-    /// What holds for the transaction and is still to be sent, along with the first statement where that can be.
+    /// Transaction settings that have not been sent yet. If possible, they go with the first statement.
     pub(in crate::store) settings: String,
-    /// What was asked ahead.
+    /// Prefetched results.
     pub(in crate::store) answers: Answers,
-    /// Something failed, so that the server answers nothing more in it.
+    /// A failure aborted the transaction.
     pub(in crate::store) broken: bool,
 }
 
@@ -67,10 +67,9 @@ macro_rules! columns {
 }
 pub(in crate::store) use columns;
 
-/// A row, or what stands in for one that cannot be read: one odd row never hides a whole list.
+/// A row, or a placeholder if it cannot be decoded, so that one bad row never hides a whole list.
 #[derive(Clone, Debug)]
 pub enum Decoded<T> {
-    /// As it should be.
     Read(T),
     /// Only its id could be read.
     Unreadable(Unreadable),
@@ -79,14 +78,12 @@ pub enum Decoded<T> {
 /// A row that cannot be read.
 #[derive(Clone, Debug)]
 pub struct Unreadable {
-    /// Its id.
     pub id: Uuid,
     /// The column and what is wrong with it.
     pub why: String,
 }
 
 impl<T> Decoded<T> {
-    /// Changes a row that could be read.
     pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Decoded<U> {
         match self {
             Self::Read(value) => Decoded::Read(change(value)),
@@ -94,7 +91,6 @@ impl<T> Decoded<T> {
         }
     }
 
-    /// The row, if it could be read.
     pub fn read(self) -> Option<T> {
         match self {
             Self::Read(value) => Some(value),
@@ -102,19 +98,10 @@ impl<T> Decoded<T> {
         }
     }
 
-    /// The row where it is, if it could be read.
     pub fn as_read(&self) -> Option<&T> {
         match self {
             Self::Read(value) => Some(value),
             Self::Unreadable(_) => None,
-        }
-    }
-
-    /// What is wrong with it, if it could not be read.
-    pub fn unreadable(&self) -> Option<&Unreadable> {
-        match self {
-            Self::Read(_) => None,
-            Self::Unreadable(unreadable) => Some(unreadable),
         }
     }
 
@@ -151,7 +138,6 @@ impl fmt::Display for Unreadable {
     }
 }
 
-/// Rows as what they are.
 pub(in crate::store) fn read<T>(doing: &str, rows: &[PgRow]) -> Result<Vec<T>>
 where
     T: for<'r> FromRow<'r, PgRow>,
@@ -189,7 +175,6 @@ where
 }
 
 impl ReadTx<'_> {
-    /// What the schema has.
     pub fn capabilities(&self) -> &Capabilities {
         &self.capabilities
     }
@@ -199,36 +184,33 @@ impl ReadTx<'_> {
         self.now
     }
 
-    /// Whether something failed that ended it.
+    /// Whether a failure aborted the transaction.
     pub fn is_broken(&self) -> bool {
         self.broken
     }
 
-    /// What the server or the connection ran into, as an error; nothing more is answered then.
-    pub(super) fn ran_into(&mut self, doing: &str, error: sqlx::Error) -> Error {
+    /// Converts a driver error and marks the transaction as aborted.
+    pub(super) fn abort_with(&mut self, doing: &str, error: sqlx::Error) -> Error {
         self.broken = true;
         failure(doing, error)
     }
 
-    /// Gives each of the statements that follow no longer than this.
-    ///
-    /// # Errors
-    /// What the connection runs into.
+    /// Sets the timeout for each later statement.
     pub async fn limit(&mut self, limit: Duration) -> Result<()> {
         self.batch("set a time limit", [Inline::limit(limit)]).await.map(drop)
     }
 
-    /// Sends the settings of the transaction, unless they were sent.
+    /// Sends the transaction's settings if they are still pending.
     pub(in crate::store) async fn settle(&mut self) -> Result<()> {
         let settings = std::mem::take(&mut self.settings);
         if !settings.is_empty() {
             let settled = sqlx::raw_sql(AssertSqlSafe(settings)).execute(&mut *self.connection).await;
-            settled.map_err(|error| self.ran_into("begin a transaction", error))?;
+            settled.map_err(|error| self.abort_with("begin a transaction", error))?;
         }
         Ok(())
     }
 
-    /// After the transaction has ended: what held for it will hold for the next batch, which is a transaction of its own.
+    /// Queues the settings again after the transaction has ended, because the next batch runs as its own transaction.
     pub(in crate::store) fn settle_again(&mut self, limits: Limits) {
         self.settings = settings(&self.capabilities, limits);
     }
@@ -241,7 +223,7 @@ impl ReadTx<'_> {
         read(doing, &self.raw_rows(doing, statement).await?)
     }
 
-    /// The ids that a statement gives in its first column.
+    /// Collects the ids in the first column.
     pub(in crate::store) async fn ids<C: FromIterator<Uuid>>(
         &mut self,
         doing: &str,
@@ -250,7 +232,7 @@ impl ReadTx<'_> {
         read_ids(doing, &self.raw_rows(doing, statement).await?)
     }
 
-    /// Gives the rows of a statement to `take` as they arrive, so that they are never in memory together.
+    /// Streams rows to `take`, so that they are never all in memory.
     pub(in crate::store) async fn each<T>(
         &mut self,
         doing: &str,
@@ -284,8 +266,7 @@ impl ReadTx<'_> {
         read_each(doing, id, &self.raw_rows(doing, statement).await?)
     }
 
-    /// As [`decoded`](Self::decoded), each row with a key that can always be read: its place in an order, or what
-    /// else tells it from the others.
+    /// Like [`decoded`](Self::decoded), but pairs each row with a key that always decodes, such as its sort position.
     pub(in crate::store) async fn keyed<K, T>(
         &mut self,
         doing: &str,
@@ -306,8 +287,10 @@ impl ReadTx<'_> {
     {
         self.settle().await?;
         let begun = Instant::now();
-        let row =
-            statement.fetch_one(&mut *self.connection).await.map_err(|error| self.ran_into(doing, error))?;
+        let row = statement
+            .fetch_one(&mut *self.connection)
+            .await
+            .map_err(|error| self.abort_with(doing, error))?;
         debug!(rows = 1, elapsed = ?begun.elapsed(), "{doing}");
         T::from_row(&row).map_err(|error| failure(doing, error))
     }
@@ -326,13 +309,12 @@ impl ReadTx<'_> {
         let row = statement
             .fetch_optional(&mut *self.connection)
             .await
-            .map_err(|error| self.ran_into(doing, error))?;
+            .map_err(|error| self.abort_with(doing, error))?;
         debug!(rows = usize::from(row.is_some()), elapsed = ?begun.elapsed(), "{doing}");
         row.map(|row| T::from_row(&row).map_err(|error| failure(doing, error))).transpose()
     }
 
-    /// As [`rows`](Self::rows), given half a second; `None` when that was not enough. For what is good to
-    /// know and not needed.
+    /// Like [`rows`](Self::rows), but returns `None` after half a second. Use it for optional information.
     pub(in crate::store) async fn rows_in_time<T>(
         &mut self,
         doing: &str,
@@ -344,7 +326,7 @@ impl ReadTx<'_> {
         self.rows_within(None, doing, statement).await
     }
 
-    /// As [`rows_in_time`](Self::rows_in_time), given `limit` instead of half a second.
+    /// Like [`rows_in_time`](Self::rows_in_time), with a custom limit.
     pub(in crate::store) async fn rows_within<T>(
         &mut self,
         limit: Option<Duration>,
@@ -361,7 +343,7 @@ impl ReadTx<'_> {
         let rows = self.rows(doing, statement).await;
         match &rows {
             Err(error) if error.status() != ExitStatus::Timeout => {}
-            // Rolled back also after success, which puts the time limit back.
+            // Roll back after success too, to restore the previous timeout.
             _ => self.control(doing, sql!("postgres/session/within_end.sql")).await?,
         }
         match rows {
@@ -370,16 +352,16 @@ impl ReadTx<'_> {
         }
     }
 
-    /// Statements about the transaction itself.
+    /// Runs a transaction control statement.
     pub(in crate::store) async fn control(&mut self, doing: &str, sql: &'static str) -> Result<()> {
         self.settle().await?;
         let done = sqlx::raw_sql(sql).execute(&mut *self.connection).await;
-        // Where it went back to a savepoint, the transaction goes on.
+        // Rolling back to a savepoint makes the transaction usable again.
         self.broken = false;
-        done.map(drop).map_err(|error| self.ran_into(doing, error))
+        done.map(drop).map_err(|error| self.abort_with(doing, error))
     }
 
-    /// Rows as they are, for a repository function that decodes them one by one.
+    /// Returns undecoded rows.
     pub(in crate::store) async fn raw_rows(
         &mut self,
         doing: &str,
@@ -387,8 +369,10 @@ impl ReadTx<'_> {
     ) -> Result<Vec<PgRow>> {
         self.settle().await?;
         let begun = Instant::now();
-        let rows =
-            statement.fetch_all(&mut *self.connection).await.map_err(|error| self.ran_into(doing, error))?;
+        let rows = statement
+            .fetch_all(&mut *self.connection)
+            .await
+            .map_err(|error| self.abort_with(doing, error))?;
         debug!(rows = rows.len(), elapsed = ?begun.elapsed(), "{doing}");
         Ok(rows)
     }

@@ -1,4 +1,4 @@
-//! The store: one connection, its limits, and the two doors to it.
+//! The store: one connection, its limits, and the start and end of its transactions.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,6 +16,7 @@ use super::found::Capabilities;
 use super::names::quoted;
 use super::progress::{Backend, Progress};
 use super::read::ReadTx;
+use crate::domain::scope::Scope;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::settings::ConnectTarget;
@@ -31,72 +32,33 @@ pub struct Limits {
     pub lock: Duration,
 }
 
-/// Which services a read covers.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Scope {
-    /// The only schema that has wh_outbox; an error when there are several.
-    Only,
-    /// These schemas.
-    Named(Vec<String>),
-    /// Every schema that has wh_outbox.
-    All,
-}
-
-impl Scope {
-    /// Whether rows need a column that says which service they belong to.
-    pub fn several(&self) -> bool {
-        match self {
-            Self::Only => false,
-            Self::Named(schemas) => schemas.len() > 1,
-            Self::All => true,
-        }
-    }
-
-    /// The one schema that a change is about; `None` for the only one.
-    ///
-    /// # Errors
-    /// Usage when more than one is named.
-    pub fn single(&self) -> Result<Option<&str>> {
-        match self {
-            Self::Only => Ok(None),
-            Self::Named(schemas) if schemas.len() == 1 => Ok(Some(&schemas[0])),
-            Self::Named(_) | Self::All => {
-                Err(Error::usage("this command works on one service at a time")
-                    .hint("name one with `--schema`"))
-            }
-        }
-    }
-}
-
-/// Whether changes may go on in a schema that has what this program does not know; one for all connections of a command.
+/// Whether changes are allowed in a schema with unknown objects. Shared by all connections of a command.
 #[derive(Clone, Debug, Default)]
 pub(in crate::store) struct Trust(Arc<AtomicBool>);
 
 impl Trust {
-    /// It may be trusted from here on.
     pub fn give(&self) {
         self.0.store(true, Ordering::Relaxed);
     }
 
-    /// Whether it may be.
     pub fn is_given(&self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
 }
 
-/// How a transaction learns what the schemas have, as it begins.
+/// Detects the schema's capabilities at the start of a transaction.
 #[derive(Clone, Copy)]
 pub(in crate::store) struct Probe {
-    /// Gives [`Begun`], and then a row for everything that `choose` goes by.
+    /// Returns [`TransactionStart`], followed by the rows that `choose` reads.
     pub question: &'static str,
-    /// What the service that is named has, or else the only one.
+    /// Picks the capabilities of the named service, or else of the only one.
     pub choose: fn(&[PgRow], Option<&str>) -> Result<Capabilities, sqlx::Error>,
 }
 
 /// The connection to one database, opened at the first use.
 pub struct Store {
     target: ConnectTarget,
-    /// The one server of the target that the connection leads to.
+    /// The target narrowed to the connected server.
     server: Option<ConnectTarget>,
     limits: Limits,
     scope: Scope,
@@ -105,7 +67,7 @@ pub struct Store {
     connection: Option<PgConnection>,
     server_now: Option<Instant>,
     trust: Trust,
-    /// What the schemas have that this program does not know, as the transactions found it.
+    /// The unknown schema objects that transactions have found so far.
     unknown: BTreeSet<String>,
 }
 
@@ -116,12 +78,12 @@ pub(in crate::store) enum Access {
     Read,
     /// Read committed, so that what is read after a lock is what the lock protects.
     Write,
-    /// One snapshot, and what another session changed since cannot be changed.
+    /// One snapshot. Changing a row that another session has changed since then fails.
     Fenced,
 }
 
 impl Store {
-    /// A store that connects when it is first used, and learns by `probe` what is there.
+    /// Creates a store that connects on first use and detects capabilities with `probe`.
     pub(in crate::store) fn asking(
         target: ConnectTarget,
         limits: Limits,
@@ -152,7 +114,7 @@ impl Store {
         }
     }
 
-    /// Lets changes go on where the schema has what this program does not know, and the trial of it fails.
+    /// Allows changes in a schema with unknown objects, even if its trial run would fail.
     pub fn allow_unknown_schema(&self) {
         self.trust.give();
     }
@@ -161,25 +123,20 @@ impl Store {
         self.trust.clone()
     }
 
-    /// What the schemas that were used have that this program does not know.
+    /// The objects that this program does not know in the schemas used so far.
     pub fn unknown(&self) -> &BTreeSet<String> {
         &self.unknown
     }
 
-    /// What the connection is doing, for whoever has to interrupt it.
     pub fn progress(&self) -> Progress {
         self.progress.clone()
     }
 
-    /// Which services a read covers.
     pub fn scope(&self) -> &Scope {
         &self.scope
     }
 
-    /// From here on about this service alone.
-    ///
-    /// # Errors
-    /// Usage when another one was named.
+    /// Narrows the scope to `service`. It is a usage error if `--schema` named another one.
     pub fn aim_at(&mut self, service: &str) -> Result<()> {
         if let Scope::Named(schemas) = &self.scope
             && !schemas.iter().all(|schema| schema == service)
@@ -192,12 +149,12 @@ impl Store {
         Ok(())
     }
 
-    /// Where it is connected to, or else where it will connect to.
+    /// The connected server, or the configured target if there is no connection.
     pub fn target(&self) -> &ConnectTarget {
         self.server.as_ref().unwrap_or(&self.target)
     }
 
-    /// From here on connects to this server alone, also after its connection was lost: what holds there holds on no other.
+    /// Pins the store to one server, even across reconnects, because a lock held there means nothing on the others.
     pub(in crate::store) fn stay_on(&mut self, server: ConnectTarget) {
         self.target = server;
     }
@@ -207,7 +164,6 @@ impl Store {
         self.server_now
     }
 
-    /// Its time limits.
     pub fn limits(&self) -> Limits {
         self.limits
     }
@@ -217,17 +173,17 @@ impl Store {
             let _ = self.rollback().await;
         } else if let Some(connection) = &mut self.connection {
             self.progress.closed();
-            // A statement whose failure was taken for an answer may not have ended yet, and nothing is sent before.
+            // A statement whose error was handled may still have responses pending, which would hold back the rollback.
             let _ = connection.flush().await;
-            // Polled once, it is sent, if the runtime does not hold it back for having done much. The answer would say nothing
-            // more of what was read; what uses the connection next waits for it.
+            // One poll sends the rollback, and `unconstrained` keeps tokio from deferring it. The response cannot
+            // affect what was read, so the next user of the connection waits for it instead.
             let rollback = sqlx::raw_sql("ROLLBACK").execute(connection);
             let _ = tokio::task::unconstrained(rollback).now_or_never();
         }
         result
     }
 
-    /// The connection, opened now if it was not.
+    /// Returns the connection, opening it if necessary.
     pub(in crate::store) async fn connection(&mut self) -> Result<&mut PgConnection> {
         let connection = match self.connection.take() {
             Some(connection) => connection,
@@ -271,7 +227,7 @@ impl Store {
         Ok(tx)
     }
 
-    /// Ends the transaction without a trace. A connection that fails here is given up.
+    /// Rolls back, and drops the connection if that fails.
     pub(in crate::store) async fn rollback(&mut self) -> Result<()> {
         self.progress.closed();
         let Some(connection) = &mut self.connection else { return Ok(()) };
@@ -288,19 +244,18 @@ impl Store {
         (self.connection, self.server) = (None, None);
     }
 
-    /// Says goodbye to the server.
     pub async fn close(mut self) {
         if let Some(mut connection) = self.connection.take() {
-            // The session holds nothing any more; a goodbye that fails changes nothing. A pooler would give up its own session
-            // if this one left before the last answer.
+            // The session holds nothing, so errors are harmless. Flush first, because a pooler discards its server
+            // session if we leave before the last response.
             let _ = connection.flush().await;
             let _ = connection.close().await;
         }
     }
 }
 
-/// Learns what the schemas have, in a transaction that `begin` may begin: gives its time, its backend and what the chosen
-/// service has.
+/// Sends `begin`, which may be empty, and the probe. Returns the transaction's start time, its backend and the chosen
+/// service's capabilities.
 pub(in crate::store) async fn learn(
     connection: &mut PgConnection,
     begin: &str,
@@ -314,7 +269,7 @@ pub(in crate::store) async fn learn(
     let Some((begun, relations)) = rows.split_first() else {
         return Err(Error::bug("a transaction began at no time"));
     };
-    let begun = Begun::from_row(begun).map_err(|error| failure(doing, error))?;
+    let begun = TransactionStart::from_row(begun).map_err(|error| failure(doing, error))?;
     let capabilities = (probe.choose)(relations, schema).map_err(|error| failure(doing, error))?;
     let now = Instant::from_unix_micros(begun.now);
     Ok((now, Backend { pid: begun.pid, started: now.to_pg_micros() }, capabilities))
@@ -333,7 +288,7 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
     path
 }
 
-/// What holds for the transaction alone, as text: it goes along with the first statement.
+/// The SQL that applies the transaction-local settings. It is sent with the first statement.
 pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) -> String {
     Inline::new(sql!("postgres/session/settings.sql"))
         .name(&search_path(capabilities))
@@ -348,7 +303,7 @@ fn setting(limit: Duration) -> String {
 }
 
 #[derive(FromRow)]
-struct Begun {
+struct TransactionStart {
     now: i64,
     pid: i32,
 }

@@ -1,11 +1,13 @@
-//! Dual control: operations that wait until a second person has approved them. What needs an approval, and whether it was
-//! given, is decided by our schema (migration 0008), which refuses what goes past this program as well.
+//! Dual control: operations that wait for a second person's approval.
+//!
+//! Our schema (migration 0008) decides what needs approval and whether it was given, so bypassing this program does not
+//! bypass the policy.
 
 use serde_json::{Value, json};
 use sqlx::FromRow;
 use sqlx::types::Json;
 
-use super::bulk::{self, By, Plan};
+use super::bulk::{self, Attribution, Plan};
 use super::operations;
 use crate::domain::change::{Action, Outcome, Tally};
 use crate::domain::printed::command;
@@ -14,49 +16,39 @@ use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::postgres::session::Store;
 
-/// Operations that need the approval of a second person.
+/// Describes operations that need a second person's approval. Only the policy's owner may change rules.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
 pub struct Rule {
-    /// What they do; `any`: whatever is done to messages.
+    /// `any` matches every action on messages.
     pub action: String,
-    /// What the operator's profile calls the environment; `any`: wherever.
+    /// The environment as named in the operator's profile, or `any`.
     pub environment: String,
-    /// More items than this.
+    /// The rule applies above this number of items.
     pub over_items: i64,
 }
 
-/// The rules of the policy.
-///
-/// # Errors
-/// Schema (7) without our own schema as this program has it.
 pub async fn rules(tx: &mut ReadTx<'_>) -> Result<Vec<Rule>> {
     tx.capabilities().require_approvals()?;
     tx.rows("read the policy", statement(sql!("record/approvals/rules.sql"))).await
 }
 
 #[derive(FromRow)]
-struct Needed {
+struct ApprovalNeeded {
     needed: bool,
 }
 
-/// Whether one person may not do this alone, be it only for one item. For an effect that our schema cannot take back once it
-/// sees what an operation comes to.
-///
-/// # Errors
-/// Schema (7) without our own schema as this program has it.
+/// Whether this action needs approval even for a single item. Ask this before an effect that our schema could not roll
+/// back once it sees the operation's size.
 pub async fn needed(tx: &mut ReadTx<'_>, action: Action, environment: Option<&str>) -> Result<bool> {
     tx.capabilities().require_approvals()?;
     let ask = statement(sql!("record/approvals/needed.sql"))
         .bind(action.name())
         .bind(environment.map(str::to_owned));
-    let answer: Needed = tx.row("read the policy", ask).await?;
+    let answer: ApprovalNeeded = tx.row("read the policy", ask).await?;
     Ok(answer.needed)
 }
 
-/// Makes a rule hold, in the place of one about the same.
-///
-/// # Errors
-/// Forbidden (9) for any role but the owner of the policy.
+/// Adds a rule, replacing any for the same action and environment.
 pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
     let set = statement(sql!("record/approvals/set_rule.sql"))
         .bind(rule.action.clone())
@@ -65,10 +57,6 @@ pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
     tx.execute("set the rule", set).await.map(drop)
 }
 
-/// Takes away the rule about an action in an environment.
-///
-/// # Errors
-/// Forbidden (9) for any role but the owner of the policy.
 pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
     let take = statement(sql!("record/approvals/drop_rule.sql"))
         .bind(action.to_owned())
@@ -76,17 +64,16 @@ pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) 
     tx.execute("take away the rule", take).await.map(drop)
 }
 
-/// What a second person says to a plan.
+/// A second person's decision on a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// It may be done, within a day.
+    /// The plan may run within a day.
     Approved,
-    /// It has ended.
+    /// The operation ends.
     Rejected,
 }
 
 impl Decision {
-    /// As it is recorded.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Approved => "approved",
@@ -95,21 +82,15 @@ impl Decision {
     }
 }
 
-/// Lets the operation of the transaction go on without the approval that it needs. It is marked for ever.
-///
-/// # Errors
-/// What the database runs into.
+/// Lets the transaction's operation proceed without its required approval, and marks it permanently.
 pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
     let break_glass = statement(sql!("record/approvals/break_glass.sql")).bind(tx.operation_id());
     tx.execute("go on without an approval", break_glass).await.map(drop)
 }
 
 impl Store {
-    /// Keeps an operation that is about no messages, for [`perform`](Self::perform): its items are what `request.named`
-    /// names, and the parameters hold all that is needed to do it.
-    ///
-    /// # Errors
-    /// What the database runs into.
+    /// Plans an operation that is not about messages, for [`perform`](Self::perform). Its items are `request.named`,
+    /// and its parameters hold everything needed to run it.
     pub async fn propose(&mut self, request: &Request) -> Result<Plan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
@@ -124,16 +105,14 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, propose).await?)
     }
 
-    /// Does a proposed operation: what `work` changes, its outcomes (one a name, in their order) and the end of the
-    /// operation are one transaction.
+    /// Runs a proposed operation and ends it, in one transaction. `work` returns one outcome per name, in order.
     ///
-    /// # Errors
-    /// Declined (5) without an approval that holds, conflict (6) when the operation has ended, and what `work` returns:
-    /// nothing is changed then.
+    /// Fails with declined (5) without a valid approval, and with conflict (6) if the operation has ended. A failure
+    /// changes nothing.
     pub async fn perform(
         &mut self,
         request: &Request,
-        by: &By,
+        by: &Attribution,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
     ) -> Result<Tally> {
         let perform = async |tx: &mut AuditedTx<'_>| {
@@ -148,17 +127,15 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, perform).await?)
     }
 
-    /// Uses the approval of a proposed operation for an effect outside of this database, which may begin when this has
-    /// returned: `work` notes that it does. Once only; [`perform`](Self::perform) then records what became of it, also where
-    /// the approval has run out by then.
+    /// Consumes a proposed operation's approval for an effect outside this database.
     ///
-    /// # Errors
-    /// Declined (5) without an approval that holds and is not used; conflict (6) when the operation has ended; what `work`
-    /// returns.
+    /// `work` records that the effect is starting, and it may start once this returns. [`perform`](Self::perform) then
+    /// records the result, even if the approval has expired by then. Fails with declined (5) without a valid, unused
+    /// approval, and with conflict (6) if the operation has ended.
     pub async fn use_approval<T>(
         &mut self,
         request: &Request,
-        by: &By,
+        by: &Attribution,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T> {
         let begin = async |tx: &mut AuditedTx<'_>| {
@@ -171,11 +148,9 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, begin).await?)
     }
 
-    /// Lets a planned operation go on without the approval that it waits for, with a record of who decided so and why.
-    ///
-    /// # Errors
-    /// Conflict (6) when it has ended; what the database runs into.
-    pub async fn break_glass(&mut self, request: &Request, by: &By) -> Result<()> {
+    /// Lets a planned operation proceed without approval, and records who decided that and why. Fails with conflict (6)
+    /// if it has ended.
+    pub async fn break_glass(&mut self, request: &Request, by: &Attribution) -> Result<()> {
         let break_it = async |tx: &mut AuditedTx<'_>| {
             bulk::lock_operation(tx).await?;
             break_glass(tx).await?;
@@ -184,15 +159,15 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, break_it).await?)
     }
 
-    /// Approves or rejects the plan of that digest, as the role of this session. What was approved can be rejected as well, after
-    /// the chunks that are on their way.
+    /// Approves or rejects the plan with this digest, as the session's role. An approved plan can still be rejected,
+    /// once its running chunks finish.
     ///
-    /// # Errors
-    /// Forbidden (9) for the role that planned it; conflict (6) where nothing waits for an approval, or the plan is another.
+    /// Fails with forbidden (9) for the role that planned it, and with conflict (6) if nothing awaits approval or the
+    /// digest differs.
     pub async fn decide(
         &mut self,
         request: &Request,
-        by: &By,
+        by: &Attribution,
         digest: &str,
         decision: Decision,
     ) -> Result<()> {
@@ -226,8 +201,8 @@ fn approver() -> String {
     format!("who approves or rejects needs what {grants} prints")
 }
 
-/// Who, with what was done besides items.
-pub(in crate::store) fn with(by: &By, what: &str, value: Value) -> By {
+/// Copies `by` and adds a field to its audit record.
+pub(in crate::store) fn with(by: &Attribution, what: &str, value: Value) -> Attribution {
     let mut by = by.clone();
     if let Some(fields) = by.record.as_object_mut() {
         fields.insert(what.to_owned(), value);

@@ -1,4 +1,4 @@
-//! The record of operations: listing and showing them, and the chain that shows whether somebody changed it.
+//! Reads recorded operations, and the hash chain that reveals tampering.
 
 use serde_json::Value;
 use sqlx::postgres::PgRow;
@@ -17,51 +17,38 @@ use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read, statement};
 use crate::store::service::filters::any;
 
-/// Which operations.
+/// Selects operations. An empty list matches everything.
 #[derive(Clone, Debug, Default)]
 pub struct OperationFilter {
-    /// Of these services; empty: all.
     pub services: Vec<String>,
     /// Begun at this time or later.
     pub since: Option<Bound>,
     /// Begun at this time or earlier.
     pub until: Option<Bound>,
-    /// By whom: the actor or the OS user.
+    /// Matches the actor or the OS user.
     pub actor: Option<Glob>,
-    /// What was done; empty: anything.
     pub actions: Vec<String>,
-    /// About what: an operation, message, dead letter or stream.
+    /// The id of an operation, message, dead letter or stream.
     pub target: Option<Uuid>,
-    /// For which ticket.
     pub ticket: Option<Glob>,
-    /// How it ended; empty: anyhow.
     pub states: Vec<String>,
 }
 
 /// An operation as it was recorded.
 #[derive(Clone, Debug, FromRow)]
 pub struct Operation {
-    /// Its id.
     pub operation_id: Uuid,
-    /// What was done.
     pub action: String,
     /// The service's schema.
     pub service: String,
     /// `running`, `settled`, `refused` or `failed`.
     pub state: String,
-    /// Who did it.
     pub actor: String,
-    /// The OS user.
     pub os_user: String,
-    /// The host.
     pub host: String,
-    /// The database role.
     pub database_role: String,
-    /// Why.
     pub reason: String,
-    /// The ticket.
     pub ticket: Option<String>,
-    /// What was selected.
     #[sqlx(json)]
     pub selection: Value,
     /// The options that changed what was done.
@@ -69,13 +56,10 @@ pub struct Operation {
     pub parameters: Value,
     /// The command line after redaction.
     pub argv: Vec<String>,
-    /// Which version of the program.
     pub tool_version: String,
-    /// Which era of the service's schema.
+    /// The era of the service's schema.
     pub era: String,
-    /// When it began.
     pub started_at: Instant,
-    /// When it ended.
     pub settled_at: Option<Instant>,
     /// All items.
     pub matched: i64,
@@ -87,20 +71,16 @@ pub struct Operation {
     pub failed: i64,
     /// Items not looked at.
     pub pending: i64,
-    /// What went wrong.
     pub error: Option<String>,
-    /// When it went on without the approval that it needed.
+    /// When the required approval was bypassed.
     pub glass_broken_at: Option<Instant>,
-    /// Items that were taken back since; none where nobody took anything back.
+    /// The number of items undone since, if any.
     pub undone: Option<i64>,
     /// The first item, as it was named.
     pub first_item: Option<String>,
 }
 
-/// Operations that pass the filter, in the order of time.
-///
-/// # Errors
-/// Schema (7) without our own schema.
+/// Lists matching operations in time order.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &OperationFilter,
@@ -133,23 +113,18 @@ pub async fn list(
 pub struct Item {
     /// The id as it was given.
     pub named: String,
-    /// The table of the row.
     pub source_table: Option<String>,
-    /// The message.
     pub message_id: Option<Uuid>,
-    /// The dead letter.
     pub dead_letter_id: Option<Uuid>,
-    /// The stream.
     pub stream_id: Option<Uuid>,
-    /// What became of it.
     pub result: String,
-    /// Why not, as a code.
+    /// The code of the reason why the item was not done.
     pub code: Option<String>,
     /// What was done or why not.
     pub message: Option<String>,
     /// The row as it was.
     pub before: Option<Value>,
-    /// What describes it afterwards.
+    /// The row's state after the change.
     pub after: Option<Value>,
 }
 
@@ -172,7 +147,7 @@ impl FromRow<'_, PgRow> for Item {
     }
 }
 
-/// The first `limit` items of an operation; `bodies`: the images of rows with the bodies of the messages.
+/// The first `limit` items of an operation. Row images include message bodies only if `bodies` is set.
 pub async fn items(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
@@ -191,22 +166,16 @@ pub async fn items(
 /// A record of the chain.
 #[derive(Clone, Debug, FromRow)]
 pub struct Record {
-    /// Its number.
     pub sequence: i64,
-    /// When it was written.
     pub recorded_at: Instant,
-    /// The operation it is about.
     pub operation_id: Uuid,
-    /// What it says, as the text that was hashed.
+    /// The exact text that was hashed.
     pub body: String,
-    /// The hash of the record before it.
     pub previous_hash: Vec<u8>,
-    /// Its own hash.
     pub hash: Vec<u8>,
 }
 
 impl Record {
-    /// As a link of the chain.
     pub fn link(&self) -> Link<'_> {
         Link {
             sequence: self.sequence,
@@ -217,10 +186,7 @@ impl Record {
     }
 }
 
-/// Records after `after`, oldest first.
-///
-/// # Errors
-/// Schema (7) without our own schema.
+/// The records after sequence number `after`, oldest first.
 pub async fn records(
     tx: &mut ReadTx<'_>,
     after: i64,
@@ -233,32 +199,27 @@ pub async fn records(
     tx.rows("read the audit", records).await
 }
 
-/// Where the chain should end, and where it does.
+/// The expected and the actual end of the chain.
 #[derive(Clone, Debug, FromRow)]
 pub struct Head {
-    /// The last record, as the head says.
+    /// The expected last record.
     pub sequence: i64,
-    /// Its hash, as the head says.
+    /// The expected hash of that record.
     pub hash: Vec<u8>,
-    /// The last record there is.
+    /// The actual last record.
     pub last: Option<i64>,
 }
 
-/// The head of the chain; none when somebody took it away.
-///
-/// # Errors
-/// Schema (7) without our own schema as this version of the program has it.
+/// The head of the chain, or `None` if somebody deleted it.
 pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<Head>> {
     tx.capabilities().require_approvals()?;
     tx.optional("read the head of the audit", statement(sql!("record/audit/head.sql"))).await
 }
 
-/// A record that says something else than what is there.
+/// An audit record that disagrees with the stored data.
 #[derive(Clone, Debug, FromRow)]
 pub struct Difference {
-    /// The record.
     pub sequence: i64,
-    /// Its operation.
     pub operation_id: Uuid,
     /// `columns`, `operation-missing`, `operation` or `items`.
     pub code: String,
@@ -266,8 +227,9 @@ pub struct Difference {
     pub columns: Option<String>,
 }
 
-/// The first of the records `first..=last` that says something else than what is there. Their hashes must
-/// have been found right, and those of all up to `right`; `None`: of all there are.
+/// Finds the first record in `first..=last` that disagrees with the stored data.
+///
+/// The hashes of these records, and of all records up to `right` (`None`: the whole chain), must already be verified.
 pub async fn difference(
     tx: &mut ReadTx<'_>,
     (first, last): (i64, i64),
@@ -277,10 +239,7 @@ pub async fn difference(
     tx.optional("compare the audit with the operations", compare).await
 }
 
-/// The last `count` records of the chain, with where it should end; as [`head`].
-///
-/// # Errors
-/// As [`head`].
+/// The [`head`] of the chain and its last `count` records.
 pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(Head, Vec<Record>)>> {
     tx.capabilities().require_approvals()?;
     const DOING: &str = "read the end of the audit";
@@ -294,15 +253,12 @@ fn ask_end(count: i32) -> [Inline; 2] {
     [Inline::new(sql!("record/audit/head.sql")), records.answer(&before(count)).nulls(1).int(count)]
 }
 
-/// Asks for the number that is so far before the end of the chain.
+/// The query for the sequence number `count` records before the end.
 fn before(count: i32) -> Inline {
     Inline::new(sql!("record/audit/before.sql")).int(count)
 }
 
-/// As [`difference`] for the last `count` records, given half a second; `None` when that was not enough.
-///
-/// # Errors
-/// What the database runs into.
+/// Runs [`difference`] on the last `count` records. Returns `None` after half a second.
 pub async fn difference_at_end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<Option<Difference>>> {
     const DOING: &str = "compare the audit with the operations";
     let [found] = tx.batch_within(DOING, None, [ask_difference(count)]).await?;
@@ -310,12 +266,13 @@ pub async fn difference_at_end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option
 }
 
 fn ask_difference(count: i32) -> Inline {
-    // What prunes say is taken from all of the chain, for only its end was followed here.
+    // Trust the prune records of the whole chain, because only its end was verified here.
     let compare = Inline::new(sql!("record/audit/differences.sql"));
     compare.answer(&before(count - 1)).answer(&before(0)).nulls(1)
 }
 
-/// The questions of [`end`] and [`difference_at_end`], which come last, for they leave half a second to each that follows.
+/// The queries of [`end`] and [`difference_at_end`]. Prefetch them last, because they limit later statements to half a
+/// second.
 pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Inline> {
     if !tx.capabilities().approvals {
         return Vec::new();
@@ -324,7 +281,7 @@ pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Inline> {
     end.chain([Inline::limit(IN_TIME), ask_difference(count)]).collect()
 }
 
-/// The oldest operation that no record is about.
+/// The oldest operation without an audit record.
 pub async fn unrecorded(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
     let unrecorded = statement(sql!("record/audit/unrecorded.sql"));
     let found: Vec<Uuid> = tx.ids("look for operations without record", unrecorded).await?;

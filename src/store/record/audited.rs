@@ -19,49 +19,45 @@ use crate::store::service::{privileges, ring};
 /// How an operation ended.
 #[derive(Clone, Debug)]
 pub struct Settled {
-    /// The operation.
     pub operation_id: Uuid,
-    /// Every item with what became of it.
     pub outcomes: Vec<Outcome>,
 }
 
 impl Settled {
-    /// The totals.
     pub fn tally(&self) -> Tally {
         Tally::of(&self.outcomes)
     }
 }
 
-/// What becomes of an operation that a transaction began.
+/// How to continue an operation after the work of its first transaction.
 #[derive(Clone, Debug)]
 pub enum Next<T> {
     /// Its members are kept as a plan, for [`Store::chunk`].
     Keep(T),
-    /// All of it was done, in this same transaction: the places of the items, and what became of each.
+    /// All items were handled in this transaction. Holds their ordinals and outcomes.
     Done(Vec<i32>, Vec<Outcome>),
     /// Nothing is kept.
     Leave(T),
 }
 
-/// How an operation began.
+/// The result of an operation's first transaction.
 #[derive(Clone, Debug)]
 pub enum Begun<T> {
-    /// It is planned.
     Planned(Plan, T),
-    /// All of it is done.
     Done(Settled),
-    /// There is none; this was seen.
+    /// No operation was recorded. Holds the value of [`Next::Leave`].
     Left(T),
 }
 
 impl Store {
-    /// Begins an operation, of which `work` may do all, or choose the members that are kept as a plan. What it did, its outcomes
-    /// and its audit record are committed together; a dry run is the same, rolled back, and an operation without items leaves
-    /// nothing. When `work` fails, everything is rolled back and, of items that were named, a record of the failure is kept.
+    /// Starts an operation. `work` either performs all of it, or chooses members that are saved as a plan.
     ///
-    /// # Errors
-    /// Schema (7) without our own schema; audit (11) when the record cannot be written; what `work` returns; unavailable (8) when
-    /// the connection is lost, saying whether the change was committed.
+    /// The changes, outcomes and audit record commit together. A dry run does the same and rolls back, and an operation
+    /// without items leaves no trace. If `work` fails, everything is rolled back, and the failure is recorded for items
+    /// that were named explicitly.
+    ///
+    /// Fails with schema (7) without our schema, and with audit (11) if the record cannot be written. If the connection
+    /// is lost, the error (8) says whether the change was committed.
     pub async fn operate<T>(
         &mut self,
         request: &Request,
@@ -108,10 +104,7 @@ impl Store {
         }
     }
 
-    /// Runs `work`, which does all of an operation, as [`operate`](Self::operate) does.
-    ///
-    /// # Errors
-    /// As there.
+    /// Like [`operate`](Self::operate), for `work` that always performs the whole operation.
     pub async fn mutate(
         &mut self,
         request: &Request,
@@ -128,11 +121,8 @@ impl Store {
         }
     }
 
-    /// Begins an operation that others are parts of. It is committed as running, with a record, so that one that never comes
-    /// to its end is seen as that.
-    ///
-    /// # Errors
-    /// Schema (7) without our own schema; audit (11) when it cannot be written.
+    /// Starts a parent operation. It is committed as running, with an audit record, so that it is visible if it never
+    /// finishes.
     pub async fn begin_operation(&mut self, request: &Request) -> Result<()> {
         let begin = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
@@ -141,17 +131,13 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, begin).await.map(drop)?)
     }
 
-    /// Ends an operation that [`begin_operation`](Self::begin_operation) began, with its audit record.
-    ///
-    /// # Errors
-    /// Audit (11) when the record cannot be written.
+    /// Ends an operation from [`begin_operation`](Self::begin_operation) and writes its audit record.
     pub async fn end_operation(&mut self, request: &Request, outcomes: &[Outcome]) -> Result<()> {
         let end = async |tx: &mut AuditedTx<'_>| operations::end(tx, outcomes).await;
         Ok(self.transact(request, Mode::Apply, end).await?)
     }
 
-    /// Runs `work` in a transaction that is committed, or in a dry run rolled back. What it does has to leave its own
-    /// record.
+    /// Runs `work` and commits, or rolls back in a dry run. `work` must write its own audit record.
     pub(super) async fn transact<T>(
         &mut self,
         request: &Request,
@@ -161,7 +147,7 @@ impl Store {
         self.transact_with(Access::Write, request, mode, work).await
     }
 
-    /// As [`transact`](Self::transact), with what the transaction may do.
+    /// Like [`transact`](Self::transact), with a choice of isolation.
     pub(super) async fn transact_with<T>(
         &mut self,
         access: Access,
@@ -183,8 +169,8 @@ impl Store {
         }
     }
 
-    /// Adds to a refusal for want of privileges which these are: the service's functions may need more since its last
-    /// release.
+    /// Lists the missing grants in a permission error. A new release of the service's functions may need more than
+    /// before.
     async fn with_missing_grants(&mut self, action: Action, error: Error) -> Error {
         if error.status() != ExitStatus::Forbidden {
             return error;
@@ -196,7 +182,7 @@ impl Store {
             .fold(error, |error, grant| error.hint(format!("have the owner of the schema run `{grant}`")))
     }
 
-    /// What `work` gives and, where COMMIT failed in doubt, why and the id of the transaction.
+    /// Returns the value of `work` and, if the commit is in doubt, its error and the transaction id.
     async fn attempt<T>(
         &mut self,
         access: Access,
@@ -239,7 +225,7 @@ impl Store {
         }
     }
 
-    /// A transaction of its own for the record of a change that failed.
+    /// Records a failed change in a separate transaction.
     async fn record_failure(&mut self, request: &Request, error: &Error) -> Result<()> {
         let schema = self.scope().single()?.map(str::to_owned);
         let read = self.begin(schema.as_deref(), Access::Write).await?;
@@ -262,11 +248,11 @@ impl Store {
         committed.map(drop).map_err(|error| failure("record the failure", error))
     }
 
-    /// After COMMIT met an error: asks the server over a new connection what became of the transaction.
+    /// Reconnects after a failed COMMIT and asks the server whether the transaction committed.
     pub(super) async fn explain_lost_commit(&mut self, request: &Request, error: Error, xid: &str) -> Error {
         self.forget_connection();
         let operation_id = request.operation_id;
-        // Of an operation of many items it is a part, and the rest may be done or not.
+        // In a bulk operation this was only one chunk, so say nothing about the others.
         let (what, nothing) = match self.progress().unfinished() {
             Some(_) => ("what was under way", "what was under way was not done"),
             None => ("the change", "nothing was changed"),
@@ -305,7 +291,7 @@ impl Store {
     }
 }
 
-/// A failed COMMIT, and whether the transaction may be committed all the same: not where the server itself refused.
+/// Converts a COMMIT error, and returns whether the commit is in doubt. It is not if the server itself refused.
 pub(super) fn commit_failure(error: sqlx::Error) -> (Error, bool) {
     let answered = matches!(error, sqlx::Error::Database(_));
     let error = failure("commit the change", error);
@@ -317,7 +303,7 @@ pub(super) fn commit_failure(error: sqlx::Error) -> (Error, bool) {
 pub(in crate::store) enum Attempt {
     /// Before COMMIT: nothing was changed.
     Work(Error),
-    /// COMMIT was answered by nobody; the error says what the server knows of it.
+    /// COMMIT got no response. The error says what the server knows about the transaction.
     Commit(Error),
 }
 
@@ -329,8 +315,8 @@ impl From<Attempt> for Error {
     }
 }
 
-/// Usage errors and missing approval leave no record (they come before the change), nor does a change
-/// that found no schema to record in.
+/// Whether this failure is recorded. Usage errors and missing approval precede the change, and without our schema there
+/// is nowhere to record.
 fn leaves_record(error: &Error) -> bool {
     !matches!(
         error.status(),

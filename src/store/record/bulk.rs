@@ -1,6 +1,8 @@
-//! Operations of many items: their members are chosen by one statement and kept, and then done chunk by chunk, each in a
-//! transaction of its own with a link of the audit chain. What is left to do is what is left among the members; a claim
-//! is a row lock, so after any end (kill -9, a lost connection) somebody else can go on at once.
+//! Bulk operations. One statement selects and stores the members, which are then processed in chunks. Each chunk has
+//! its own transaction and audit record.
+//!
+//! The remaining members are the remaining work. A claim is only a row lock, so another process can resume immediately
+//! after kill -9 or a lost connection.
 
 mod canary;
 mod look;
@@ -13,10 +15,10 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-pub use self::canary::{Canary, canary, choose_canary, keep_judgement, waiting};
-pub use self::look::{Kinds, Size, Span, kinds_of, page, seen, size};
+pub use self::canary::{canary, choose_canary, keep_judgement, waiting};
+pub use self::look::{Kinds, Span, kinds_of, page, seen, size};
 pub use self::reserve::reserved;
-pub use self::standing::{Ended, Operation, operation, results, totals};
+pub use self::standing::{Operation, ResultGroup, operation, results, totals};
 pub use self::warnings::warnings;
 use super::operations::{self, Totals};
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
@@ -28,23 +30,23 @@ use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::read::{Statement, read, statement};
 use crate::store::postgres::session::Store;
-use crate::store::service::filters::{self, Seen, on_dead_letters, on_work_rows};
+use crate::store::service::filters::{self, FilterContext, on_dead_letters, on_work_rows};
 use crate::store::service::judged;
 use crate::store::service::writes::dispositions;
 
-/// Ids that are sent at once: there may be a million, and memory is bounded.
+/// The number of ids sent per statement. There may be a million, and memory is bounded.
 const PORTION: usize = 20_000;
 
-/// What becomes the members of an operation.
+/// How the members of an operation are selected.
 #[derive(Clone, Debug)]
 pub enum Members {
     /// The dead letters that pass a filter.
     DeadLetters(Box<DeadLetterFilter>),
-    /// The messages whose dead letters pass, each by the one that counts; whether those as well that came back already.
+    /// One matching dead letter per message. The flag includes messages that were already recovered.
     Messages(Box<DeadLetterFilter>, bool),
-    /// Those of them that the service's sweep for this generation would take.
+    /// The matching dead letters that the service's sweep for this generation would take.
     Swept(Box<DeadLetterFilter>, String),
-    /// Those of them that were recovered or given up.
+    /// The matching dead letters that were recovered or given up.
     Finished(Box<DeadLetterFilter>),
     /// The dead letters that an operation purged.
     Purged(Uuid),
@@ -52,13 +54,12 @@ pub enum Members {
     WorkRows(Box<WorkFilter>),
     /// The rows that quarantines of a stream have parked.
     Quarantined(Uuid),
-    /// Work rows, in one table or any, and all that are behind them in their streams.
+    /// Work rows, in one table or any, and their followers.
     Tails(Vec<Uuid>, Option<WorkTable>),
-    /// What ids name, each judged when its turn comes.
+    /// Explicit ids, each judged when its turn comes.
     Ids(Vec<Uuid>),
-    /// What another operation did.
+    /// The items that another operation changed.
     DoneBy {
-        /// The operation.
         operation: Uuid,
         /// Whether its items are named by their message rather than by their dead letter.
         by_message: bool,
@@ -68,36 +69,34 @@ pub enum Members {
 /// A planned operation.
 #[derive(Clone, Debug, FromRow)]
 pub struct Plan {
-    /// Its members.
     pub members: i64,
-    /// Over action, parameters and members.
+    /// A hash of the action, parameters and members.
     pub digest: String,
-    /// Whether nothing may be done of it until a second person has approved it.
+    /// Whether the plan needs a second person's approval before it may run.
     pub awaits: bool,
 }
 
-/// Who does a part of an operation, and why; perhaps another person than the one who planned it.
+/// Who runs a part of an operation, and why. This need not be the person who planned it.
 #[derive(Clone, Debug)]
-pub struct By {
-    /// As it stands in the record: actor, os_user, host, reason, ticket.
+pub struct Attribution {
+    /// The recorded fields: actor, os_user, host, reason and ticket.
     pub record: Value,
 }
 
-/// What a chunk is to do: members that the transaction has locked.
+/// The members that a transaction has locked for its chunk.
 #[derive(Clone, Debug, Default)]
 pub struct Claim {
-    /// Their places in the operation.
     pub ordinals: Vec<i32>,
-    /// Their ids.
     pub ids: Vec<Uuid>,
-    /// The work table that all of them are rows of, where a filter chose them; ids alone may be in two.
+    /// The members' work table, if a filter selected them. A bare id may exist in two tables.
     pub table: Option<WorkTable>,
 }
 
 /// A chunk that was done.
 #[derive(Clone, Debug)]
 pub struct Chunk {
-    /// The totals of the operation after it; `None` when others work on earlier parts of all its streams, or hold the rows.
+    /// The operation's totals after this chunk. `None` if other sessions hold the rows, or are working on earlier parts
+    /// of all its streams.
     pub tally: Option<Tally>,
     /// Where the next search for members begins.
     pub next: i32,
@@ -111,26 +110,25 @@ struct Member {
 }
 
 impl Claim {
-    /// What a few ids name, in the order in which they were given.
+    /// A claim for a few explicit ids, in the given order.
     pub fn named(ids: &[Uuid]) -> Self {
         Self { ordinals: (0..).take(ids.len()).collect(), ids: ids.to_vec(), table: None }
     }
 
-    /// Members that are rows of one table, or of none that is known.
+    /// The members must all have the same table, or no known table.
     fn of(members: &[Member]) -> Self {
         let table = members.first().and_then(|member| member.work_table.as_deref());
         let (ordinals, ids) = members.iter().map(|member| (member.ordinal, member.id)).unzip();
         Self { ordinals, ids, table: table.and_then(WorkTable::from_wh_name) }
     }
 
-    /// Leaves out the others.
     pub fn retain(&mut self, keep: impl Fn(Uuid) -> bool) {
         let members = std::mem::take(&mut self.ordinals).into_iter().zip(std::mem::take(&mut self.ids));
         (self.ordinals, self.ids) = members.filter(|(_, id)| keep(*id)).unzip();
     }
 }
 
-/// The first members that are rows of one table, for the same id may be in two.
+/// The leading members that share a table. Tables are kept apart because the same id may exist in two.
 fn of_one_table<T>(members: &[T], table: impl Fn(&T) -> Option<&str>) -> &[T] {
     let first = members.first().and_then(&table);
     let end = members.iter().position(|member| table(member) != first).unwrap_or(members.len());
@@ -138,7 +136,7 @@ fn of_one_table<T>(members: &[T], table: impl Fn(&T) -> Option<&str>) -> &[T] {
 }
 
 #[derive(FromRow)]
-struct Claimed {
+struct ClaimRow {
     first: i32,
     ordinal: Option<i32>,
     id: Option<Uuid>,
@@ -146,11 +144,9 @@ struct Claimed {
     taken: bool,
 }
 
-/// Makes `members` those of the operation of the transaction, by one snapshot; gives how many they are. Each stream goes in its
-/// order; with a promote the last first, for what it takes away lets run what is behind.
+/// Selects the operation's members in one snapshot, and returns their number.
 ///
-/// # Errors
-/// What the database runs into.
+/// Members are in stream order. A promote reverses that, because removing a row lets its followers run.
 pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -> Result<u64> {
     let operation = tx.operation_id();
     let last_first = action == Action::Promote;
@@ -214,7 +210,7 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
     tx.execute("choose the members", choose).await
 }
 
-/// A statement that chooses among the dead letters that pass a filter.
+/// Binds `filter` and the operation to a statement that selects dead letters.
 async fn passing(
     tx: &mut AuditedTx<'_>,
     choose: &'static str,
@@ -222,13 +218,10 @@ async fn passing(
 ) -> Result<Statement<'static>> {
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    Ok(filters::dead_letters(choose, filter, &admitted, Seen::by(tx)).bind(tx.operation_id()))
+    Ok(filters::dead_letters(choose, filter, &admitted, FilterContext::by(tx)).bind(tx.operation_id()))
 }
 
-/// Takes all members out of the operation of the transaction, to be done in it; of each work table by themselves.
-///
-/// # Errors
-/// What the database runs into.
+/// Removes all members so that this transaction can process them. Each claim covers one work table.
 pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
     let take = statement(sql!("record/bulk/take_all.sql")).bind(tx.operation_id());
     let mut members: Vec<Member> = tx.rows("take the members", take).await?;
@@ -237,7 +230,7 @@ pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
     Ok(of_one.map(Claim::of).collect())
 }
 
-/// Ends the planning of the operation of the transaction.
+/// Finishes planning the transaction's operation.
 pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
     let keep =
         statement(sql!("record/bulk/plan.sql")).bind(tx.operation_id()).bind(Json(tx.parameters().clone()));
@@ -245,16 +238,15 @@ pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
 }
 
 impl Store {
-    /// Does the next members of the operation from ordinal `from` on, `limit` ordinals wide, those below `below` or all;
-    /// `None` when there are none. `work` gives one outcome a member, in their order; those that are pending stay members.
+    /// Processes the next chunk: `limit` ordinals from `from`, and only those below `below`. Returns `None` if no
+    /// members remain.
     ///
-    /// # Errors
-    /// Conflict (6) when the operation was cancelled or settled meanwhile, and what `work` runs into: nothing of the
-    /// chunk is done then.
+    /// `work` returns one outcome per member, in order, and pending ones stay members. Fails with conflict (6) if the
+    /// operation has ended meanwhile. Any failure rolls back the whole chunk.
     pub async fn chunk(
         &mut self,
         request: &Request,
-        by: &By,
+        by: &Attribution,
         (from, below): (i32, Option<i32>),
         limit: i32,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>, &Claim) -> Result<Vec<Outcome>>,
@@ -262,7 +254,7 @@ impl Store {
         self.transact(request, Mode::Apply, async |tx| {
             let operation = tx.operation_id();
             let doing = "claim the next items";
-            // Who ends the operation is waited for before anything is claimed.
+            // Before claiming, wait for any session that is ending the operation.
             let share = Inline::new(sql!("record/bulk/share.sql")).id(operation);
             let claim = Inline::new(sql!("record/bulk/claim.sql"))
                 .id(operation)
@@ -270,7 +262,7 @@ impl Store {
                 .int(limit)
                 .int(below.unwrap_or(i32::MAX));
             let [_, claimed] = tx.batch(doing, [share, claim]).await?;
-            let claimed: Vec<Claimed> = read(doing, &claimed)?;
+            let claimed: Vec<ClaimRow> = read(doing, &claimed)?;
             let Some(first) = claimed.first().map(|one| one.first) else { return Ok(None) };
             let of_one = of_one_table(&claimed, |one| one.work_table.as_deref());
             let next = match of_one.last().and_then(|last| last.ordinal) {
@@ -305,11 +297,9 @@ impl Store {
         .map_err(Error::from)
     }
 
-    /// Ends an operation whose rest is not to be done. Gives its totals.
-    ///
-    /// # Errors
-    /// Conflict (6) when it has ended already, or a chunk takes longer than the lock timeout.
-    pub async fn cancel_operation(&mut self, request: &Request, by: &By) -> Result<Tally> {
+    /// Cancels the rest of an operation and returns its totals. Fails with conflict (6) if it has already ended, or if
+    /// a chunk outlasts the lock timeout.
+    pub async fn cancel_operation(&mut self, request: &Request, by: &Attribution) -> Result<Tally> {
         self.unreserve(request, by).await?;
         self.transact(request, Mode::Apply, async |tx| {
             let stop = statement(sql!("record/bulk/stop.sql")).bind(tx.operation_id());
@@ -326,10 +316,10 @@ impl Store {
     }
 }
 
-/// Records what became of items of an operation, and adds them to its totals.
+/// Records the outcomes of items and adds them to the operation's totals.
 pub(in crate::store) async fn settle(
     tx: &mut AuditedTx<'_>,
-    by: &By,
+    by: &Attribution,
     ordinals: &[i32],
     outcomes: &[Outcome],
 ) -> Result<Tally> {
@@ -371,8 +361,8 @@ fn has_ended(operation: Uuid) -> Error {
         .hint(format!("run {}", command!("operation show {operation}")))
 }
 
-/// Adds the link of the audit chain; its lock is the last that the transaction takes.
-pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>, by: &By) -> Result<()> {
+/// Appends to the audit chain. The chain's lock must be the last that the transaction takes.
+pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>, by: &Attribution) -> Result<()> {
     tx.learn_xid().await?;
     let append = statement(sql!("record/bulk/append_audit.sql"))
         .bind(tx.operation_id())

@@ -1,4 +1,4 @@
-//! What checks ask that no other command does, and what was acknowledged of them.
+//! Queries that only health checks use, and the acknowledgements of checks.
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -12,54 +12,45 @@ use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::service::filters::on_inbox;
 
-/// Rows that were parked until a time that has come, and still stand there.
+/// Parked rows that have not moved although their time has come.
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct Overdue {
-    /// How many.
     pub rows: i64,
-    /// The earliest of their times.
+    /// The earliest due time.
     pub until: Option<Instant>,
-    /// The message that waits since then.
+    /// The message with that due time.
     pub first: Option<Uuid>,
 }
 
-/// Counts the parked rows that should have gone on a minute ago or earlier.
-///
-/// # Errors
-/// Schema (7) without our own schema; forbidden (9) where it may not be read.
+/// Counts the parked rows that are overdue by at least a minute.
 pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<Overdue> {
     require_records(tx)?;
     let ask = ask_parked_overdue(tx);
     one(tx, "look for parked rows that are overdue", ask).await
 }
 
-/// The question of [`parked_overdue`].
+/// The query of [`parked_overdue`], for prefetching.
 pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Inline {
     let split = tx.capabilities().split_inbox();
     about_service(tx, on_inbox!(split, sql!("record/checks/parked_overdue.sql")))
 }
 
-/// Operations that wait for a second person, and those that went on without one within a day.
+/// Operations that await approval, and those that bypassed it within the last day.
 #[derive(Clone, Debug, FromRow)]
 pub struct Approvals {
-    /// How many wait.
     pub waiting: i64,
-    /// When the first of them was planned.
+    /// When `first_waiting` was planned.
     pub since: Option<Instant>,
-    /// That one.
     pub first_waiting: Option<Uuid>,
-    /// How many went on without.
+    /// How many bypassed approval.
     pub broken: i64,
-    /// The last of them.
+    /// The latest operation that did so.
     pub last_broken: Option<Uuid>,
-    /// Who planned that one.
+    /// Who planned `last_broken`.
     pub broken_by: Option<String>,
 }
 
-/// Looks for operations that need, or needed, a second person.
-///
-/// # Errors
-/// Schema (7) without our own schema as this program has it; forbidden (9) where it may not be read.
+/// Looks for operations that await or bypassed approval.
 pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
     require_records(tx)?;
     tx.capabilities().require_approvals()?;
@@ -67,7 +58,7 @@ pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
     one(tx, "look for approvals", ask).await
 }
 
-/// The question of [`approvals`].
+/// The query of [`approvals`], for prefetching.
 pub fn ask_approvals(tx: &ReadTx<'_>) -> Inline {
     match tx.capabilities().approvals {
         true => about_service(tx, sql!("record/checks/approvals.sql")),
@@ -75,30 +66,24 @@ pub fn ask_approvals(tx: &ReadTx<'_>) -> Inline {
     }
 }
 
-/// An operation of many items that is under way and at which nobody works.
+/// An unfinished bulk operation that nobody is working on.
 #[derive(Clone, Debug, FromRow)]
 pub struct Interrupted {
-    /// The operation.
     pub operation_id: Uuid,
-    /// What it does.
     pub action: String,
-    /// Its items that were not looked at.
     pub pending: i64,
-    /// When something was done of it last.
+    /// When it last made progress.
     pub last_at: Instant,
 }
 
-/// Operations that were begun, have not ended, and at which nobody works; none where our records may not be read.
-///
-/// # Errors
-/// What the database runs into.
+/// Returns nothing if this role may not read our records.
 pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<Interrupted>> {
     const DOING: &str = "look for interrupted operations";
     let [rows] = tx.batch(DOING, [ask_interrupted(tx)]).await?;
     read(DOING, &rows)
 }
 
-/// The question of [`interrupted`].
+/// The query of [`interrupted`], for prefetching.
 pub fn ask_interrupted(tx: &ReadTx<'_>) -> Inline {
     match tx.capabilities().approvals {
         true => about_service(tx, sql!("record/checks/interrupted.sql")),
@@ -106,7 +91,7 @@ pub fn ask_interrupted(tx: &ReadTx<'_>) -> Inline {
     }
 }
 
-/// A question about the service to our records; none where these may not be read.
+/// A query of our records for this service, or an empty statement if this role may not read them.
 fn about_service(tx: &ReadTx<'_>, sql: &'static str) -> Inline {
     match tx.capabilities().operations_readable {
         true => Inline::new(sql).name(&tx.capabilities().service),
@@ -114,7 +99,6 @@ fn about_service(tx: &ReadTx<'_>, sql: &'static str) -> Inline {
     }
 }
 
-/// The one row of a statement.
 async fn one<T>(tx: &mut ReadTx<'_>, doing: &str, ask: Inline) -> Result<T>
 where
     T: for<'r> FromRow<'r, PgRow>,
@@ -123,29 +107,24 @@ where
     read(doing, &rows)?.pop().ok_or_else(|| Error::bug("a statement that has one row had none"))
 }
 
-/// Who silenced a check, and what was recorded of it.
+/// A record that somebody silenced a check.
 #[derive(Clone, Debug, FromRow)]
 pub struct Acknowledgement {
-    /// Who.
     pub actor: String,
-    /// Why.
     pub reason: String,
-    /// The check and how it stood.
+    /// The check and its state at the time.
     #[sqlx(json)]
     pub parameters: Value,
 }
 
-/// The last acknowledgement of each check of the service; none where our records may not be read.
-///
-/// # Errors
-/// What the database runs into.
+/// The latest acknowledgement of each check. Returns nothing if this role may not read our records.
 pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
     const DOING: &str = "look for acknowledgements";
     let [latest] = tx.batch(DOING, [ask_acknowledged(tx)]).await?;
     read(DOING, &latest)
 }
 
-/// The question of [`acknowledged`].
+/// The query of [`acknowledged`], for prefetching.
 pub fn ask_acknowledged(tx: &ReadTx<'_>) -> Inline {
     about_service(tx, sql!("record/checks/acknowledged.sql"))
 }

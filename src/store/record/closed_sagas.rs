@@ -1,4 +1,4 @@
-//! The sagas of dead letters, and where they stand: one query for each kind of saga, however many dead letters.
+//! Looks up the sagas of dead letters and their states, with one query per kind of saga.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::repairs;
-use crate::domain::saga::closed::OfSaga;
+use crate::domain::saga::closed::MessageSaga;
 use crate::domain::saga::repair::Repair;
 use crate::domain::saga::{Definition, Messages, Standing};
 use crate::domain::tools::ids::parse_uuid;
@@ -15,20 +15,18 @@ use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::service::configured::unanswered;
 use crate::store::service::sagas;
 
-/// The sagas of dead letters, each given with its stream, by dead letter; those of which the configuration knows no saga
-/// are left out. `may_be_unknown`: a query that fails makes its kind unknown for all of them, and harms nothing else in the
-/// transaction.
+/// Maps dead letters, each given with its stream, to their sagas. Those without a configured saga are omitted.
 ///
-/// # Errors
-/// What the database runs into; else also what the queries of the configuration do, as [`unanswered`] tells it.
+/// If a configured query fails, [`unanswered`] describes the error. With `may_be_unknown`, that kind of saga is
+/// reported as unknown instead, and the transaction continues.
 pub async fn of_letters(
     tx: &mut ReadTx<'_>,
     definitions: &[Definition],
     letters: &[(Uuid, Option<Uuid>)],
     may_be_unknown: bool,
-) -> Result<BTreeMap<Uuid, Vec<OfSaga>>> {
-    let mut of: BTreeMap<Uuid, Vec<OfSaga>> = BTreeMap::new();
-    // Projections alone, say: nothing of theirs depends on a saga.
+) -> Result<BTreeMap<Uuid, Vec<MessageSaga>>> {
+    let mut of: BTreeMap<Uuid, Vec<MessageSaga>> = BTreeMap::new();
+    // For example, there are only projection items, which never depend on a saga.
     if letters.is_empty() {
         return Ok(of);
     }
@@ -43,7 +41,7 @@ pub async fn of_letters(
         let mut ids: Vec<String> = keys.iter().map(|(_, saga_id)| saga_id.clone()).collect();
         ids.sort_unstable();
         ids.dedup();
-        // A query that is wrong is found out with the first messages, be they of no saga.
+        // Run the query even without ids, so that a broken one is noticed with the first messages.
         let standings = match standings(tx, definition, &ids).await? {
             Err(error) if !may_be_unknown => {
                 let unknown = "which sagas are closed, whose messages must not run again";
@@ -55,13 +53,13 @@ pub async fn of_letters(
             let standing = match &standings {
                 Ok(standings) => match find(standings, &saga_id) {
                     Some(standing) => Ok(standing),
-                    // A stream or a message that is of no saga of this kind.
+                    // The stream or message belongs to no saga of this kind.
                     None => continue,
                 },
                 Err(why) => Err(why.clone()),
             };
             let saga = definition.name.clone();
-            of.entry(letter).or_default().push(OfSaga { saga, saga_id, standing });
+            of.entry(letter).or_default().push(MessageSaga { saga, saga_id, standing });
         }
     }
     Ok(of)
@@ -86,13 +84,13 @@ async fn texts(
 
 type Standings = BTreeMap<String, Standing>;
 
-/// By the id as it is written, or as PostgreSQL writes it.
+/// Tries the id as written, then in PostgreSQL's UUID format.
 fn find(standings: &Standings, saga_id: &str) -> Option<Standing> {
     let canonical = || parse_uuid(saga_id).ok().and_then(|id| standings.get(&id.to_string()));
     standings.get(saga_id).or_else(canonical).copied()
 }
 
-/// Where the sagas with these ids stand, or what their query ran into.
+/// The states of these sagas. The inner error comes from the configured query.
 async fn standings(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
@@ -109,7 +107,7 @@ async fn standings(
             (saga.saga_id, standing)
         })
         .collect();
-    // The service may not know yet that a saga is being undone: a repair of ours has held its messages for just that.
+    // The service may not know yet that one of our repairs has held the saga's messages in order to compensate it.
     let ids: Vec<String> = standings.keys().cloned().collect();
     for repair in repairs::of_sagas(tx, &definition.name, Some(&ids)).await? {
         let undone = repair.repair == Repair::Compensate && repair.state.is_open();

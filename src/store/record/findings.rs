@@ -1,7 +1,7 @@
-//! Findings: what checks of invariants record, and what people settle.
+//! Findings, which invariant checks record and people resolve.
 //!
-//! A check is no operation: nobody decides anything, and what it writes says only what its query saw. It has a door of its own
-//! to write by, to these tables and to nothing else. What a person settles is a change like any other.
+//! A check is not an operation, because it decides nothing and only stores what its query saw. It has its own write
+//! path, limited to these tables. Resolving a finding is an ordinary audited change.
 
 use std::collections::BTreeSet;
 
@@ -23,43 +23,40 @@ use crate::store::postgres::read::{ReadTx, columns, read, statement};
 use crate::store::postgres::session::{Access, Store};
 use crate::store::service::filters::any;
 
-/// What a check found of an invariant.
+/// The result of checking an invariant.
 #[derive(Clone, Debug)]
-pub struct Checked<'c> {
-    /// Which.
+pub struct InvariantCheck<'c> {
     pub invariant: &'c Invariant,
-    /// What it says of it.
     pub verdict: Verdict,
-    /// What violates it.
     pub violations: &'c [Violation],
-    /// Whether these are all.
+    /// Whether `violations` is the full list.
     pub complete: bool,
-    /// The snapshot of the query.
+    /// The time of the query's snapshot.
     pub at: Instant,
-    /// Why nothing is known.
+    /// Why the verdict is unknown.
     pub error: Option<&'c str>,
 }
 
 /// A finding after a check.
 #[derive(Clone, Debug, FromRow)]
-pub struct Recorded {
-    /// The finding.
+pub struct RecordedFinding {
     pub finding_id: Uuid,
-    /// Its key.
     pub key: String,
-    /// How it stands.
     pub state: String,
-    /// What the check did to it: `opened`, `reopened`, `closed`; nothing where it was there and is.
+    /// `opened`, `reopened` or `closed`. `None` if the check only saw the finding again.
     pub change: Option<String>,
 }
 
 impl Store {
-    /// Records what a check found of an invariant, in a transaction of its own; all that it changed or saw again. A check that
-    /// is recorded late changes nothing that a later one has judged, so that any number may run at once.
+    /// Records a check in its own transaction, and returns the findings that it changed or saw again.
     ///
-    /// # Errors
-    /// Schema (7) without the tables; forbidden (9); conflict (6) when another check does not end within the lock timeout.
-    pub async fn record_check(&mut self, service: &str, checked: &Checked<'_>) -> Result<Vec<Recorded>> {
+    /// A check never overwrites a later check's results, so any number may run at once. Fails with conflict (6) if
+    /// another one outlasts the lock timeout.
+    pub async fn record_check(
+        &mut self,
+        service: &str,
+        checked: &InvariantCheck<'_>,
+    ) -> Result<Vec<RecordedFinding>> {
         let mut tx = self.begin(Some(service), Access::Write).await?;
         let recorded = match record(&mut tx, service, checked).await {
             Ok(recorded) => recorded,
@@ -78,9 +75,13 @@ impl Store {
     }
 }
 
-async fn record(tx: &mut ReadTx<'_>, service: &str, checked: &Checked<'_>) -> Result<Vec<Recorded>> {
+async fn record(
+    tx: &mut ReadTx<'_>,
+    service: &str,
+    checked: &InvariantCheck<'_>,
+) -> Result<Vec<RecordedFinding>> {
     tx.capabilities().require_findings()?;
-    let Checked { invariant, violations, .. } = checked;
+    let InvariantCheck { invariant, violations, .. } = checked;
     let doing = "record the findings";
     let lock = statement(sql!("record/findings/lock_invariant.sql"))
         .bind(service.to_owned())
@@ -113,18 +114,14 @@ async fn record(tx: &mut ReadTx<'_>, service: &str, checked: &Checked<'_>) -> Re
     tx.rows(doing, record).await
 }
 
-/// Which findings.
+/// Selects findings. An empty list matches everything.
 #[derive(Clone, Debug, Default)]
 pub struct FindingFilter {
-    /// Of these services; empty: all.
     pub services: Vec<String>,
-    /// Of these invariants; empty: any.
     pub invariants: Vec<String>,
-    /// In these states; empty: any.
     pub states: Vec<String>,
-    /// So bad; empty: any.
     pub severities: Vec<String>,
-    /// Of these sagas, by name or id; empty: any.
+    /// Saga names or ids.
     pub sagas: Vec<String>,
     /// First seen since then.
     pub since: Option<Bound>,
@@ -183,10 +180,7 @@ impl From<Row> for Finding {
     }
 }
 
-/// Findings that pass the filter, in the order of when they were first seen.
-///
-/// # Errors
-/// Schema (7) without the tables.
+/// Lists matching findings, ordered by when they were first seen.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &FindingFilter,
@@ -214,10 +208,7 @@ pub async fn list(
     Ok(rows.into_iter().map(Finding::from).collect())
 }
 
-/// The findings of these ids, and those that are about these keys or sagas.
-///
-/// # Errors
-/// Schema (7) without the tables.
+/// Looks up findings by id, key or saga.
 pub async fn named(
     tx: &mut ReadTx<'_>,
     services: &[String],
@@ -233,7 +224,7 @@ pub async fn named(
     Ok(rows.into_iter().map(Finding::from).collect())
 }
 
-/// What became of these findings, each oldest first.
+/// The history of these findings, oldest first.
 pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
     let find = statement(sql!("record/findings/changes.sql")).bind(ids.to_vec());
     tx.rows("read the history of the findings", find).await
@@ -241,7 +232,7 @@ pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingCha
 
 columns!(FindingChange { finding_id, at, change, details, operation_id, actor, reason });
 
-/// The findings about a saga, with what became of them; nothing where our schema keeps none.
+/// A saga's findings and their history. Empty if our schema has no findings table.
 pub async fn of_saga(
     tx: &mut ReadTx<'_>,
     saga: &str,
@@ -262,25 +253,23 @@ pub async fn of_saga(
 /// How the last check of an invariant went.
 #[derive(Clone, Debug, FromRow)]
 pub struct LastCheck {
-    /// The invariant.
     pub invariant: String,
-    /// When.
     pub checked_at: Instant,
     /// `holds`, `violated` or `unknown`.
     pub verdict: String,
     /// How many keys violated it.
     pub violations: i64,
-    /// Why nothing is known.
+    /// Why the verdict is unknown.
     pub error: Option<String>,
     /// When a check last found that it holds.
     pub held_at: Option<Instant>,
-    /// Findings of it that are open.
+    /// The number of open findings.
     pub open: i64,
-    /// Those of them that are critical.
+    /// The number of open findings that are critical.
     pub critical: i64,
 }
 
-/// How the last checks of the service's invariants went; nothing where none is recorded.
+/// The latest recorded check of each of the service's invariants.
 pub async fn last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
     if !tx.capabilities().findings {
         return Ok(Vec::new());
@@ -290,7 +279,7 @@ pub async fn last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
     read(DOING, &checks)
 }
 
-/// The question of [`last_checks`].
+/// The query of [`last_checks`], for prefetching.
 pub fn ask_last_checks(tx: &ReadTx<'_>) -> Inline {
     if !tx.capabilities().findings {
         return Inline::new("");
@@ -298,12 +287,12 @@ pub fn ask_last_checks(tx: &ReadTx<'_>) -> Inline {
     Inline::new(sql!("record/findings/last_checks.sql")).name(&tx.capabilities().service)
 }
 
-/// Locks findings; gives those that are there.
+/// Locks findings and returns the ids that exist.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     tx.ids("lock the findings", statement(sql!("record/findings/lock.sql")).bind(ids.to_vec())).await
 }
 
-/// Records findings as they are now, and settles those that are open and still say what they said; gives the ids of those.
+/// Records the findings' before-images, then resolves those that are open and unchanged. Returns the resolved ids.
 pub async fn resolve(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &Finding)],

@@ -1,5 +1,5 @@
-//! Looks at what messages say: who saw which, where the policy asks for a record. Our schema decides and writes it (migration 12),
-//! so that a role that may only read leaves one as well.
+//! Records who viewed message contents, if the policy requires it. Our schema decides and writes the record (migration
+//! 12), so that read-only roles leave one too.
 
 use serde_json::json;
 use sqlx::FromRow;
@@ -18,11 +18,8 @@ struct Look {
 }
 
 impl Store {
-    /// Records a look at so many messages of a service (`None`: not known how many) where the policy asks for it.
-    ///
-    /// # Errors
-    /// Schema (7) where our schema cannot be asked, so that it is not known what the policy says; whatever keeps the record from
-    /// being written.
+    /// Records a look at a number of messages (`None` if unknown), if the policy requires it. Fails with schema (7) if
+    /// the policy cannot be consulted.
     pub async fn record_look(
         &mut self,
         service: &str,
@@ -32,14 +29,14 @@ impl Store {
         let recorded = self.try_to_record(service, request, messages).await;
         match recorded {
             Ok(()) => self.progress().closed(),
-            // What it began must not stand in the way of what is shown.
+            // The failed transaction must not block the reads that follow.
             Err(_) => drop(self.rollback().await),
         }
         recorded
     }
 
     async fn try_to_record(&mut self, service: &str, request: &Request, messages: Option<u64>) -> Result<()> {
-        // Where the scope is one service, that is the one; dead letters of several may be kept under another name.
+        // With a single service, use the scope's name. Shared dead letters may be stored under another one.
         let named = match self.scope().several() {
             true => Some(service.to_owned()),
             false => self.scope().single()?.map(str::to_owned),

@@ -29,21 +29,18 @@ use crate::store::service::whizbang_schema::{self, Shape};
 pub use plan::script;
 pub use stand_alone::{StandAlone, Task, stand_alone};
 
-/// What became of a migration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// Applied, as this program has it.
+    /// Applied, with the same text as this program has.
     Applied,
-    /// Not yet applied.
     Pending,
-    /// Applied in another text than this program has.
+    /// Applied, but with a different text.
     Changed,
     /// Applied by a newer program.
     Unknown,
 }
 
 impl State {
-    /// Its name in reports.
     pub fn name(self) -> &'static str {
         match self {
             Self::Applied => "applied",
@@ -57,17 +54,13 @@ impl State {
 /// A migration of our own schema.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Migration {
-    /// Its number.
     pub version: i64,
-    /// What it is about.
     pub description: String,
-    /// What became of it.
     pub state: State,
-    /// When it was applied.
     pub applied_at: Option<Instant>,
 }
 
-/// What is there.
+/// The migration state of a database.
 #[derive(Clone, Debug, Default)]
 pub struct Status {
     /// Whether schema `whizbang_operator` is there.
@@ -79,15 +72,11 @@ pub struct Status {
 }
 
 impl Status {
-    /// The migrations that are not yet applied.
     pub fn pending(&self) -> impl Iterator<Item = &Migration> {
         self.migrations.iter().filter(|migration| migration.state == State::Pending)
     }
 
-    /// Fails where the database is not what this program can go on from.
-    ///
-    /// # Errors
-    /// Schema (7), when a newer program was here or a migration was edited.
+    /// Fails with schema (7) if a newer program migrated the database or a migration was edited.
     pub fn require_known(&self) -> Result<()> {
         let first = |state| self.migrations.iter().find(|migration| migration.state == state);
         if let Some(unknown) = first(State::Unknown) {
@@ -108,19 +97,16 @@ impl Status {
     }
 }
 
-/// The migrations of our own schema. The lock is ours, taken for the transaction rather than the session.
+/// The migrations of our schema. sqlx's session lock is off because we take a transaction lock ourselves.
 fn operator() -> Migrator {
     let mut migrator = sqlx::migrate!("migrations/operator");
     migrator.set_locking(false);
     migrator
 }
 
-/// What is applied and what is not.
-///
-/// # Errors
-/// Forbidden (9) when the bookkeeping cannot be read.
 pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
-    let found: Found = tx.row("look for the schemas", statement(sql!("record/migrate/found.sql"))).await?;
+    let found: ExistingSchemas =
+        tx.row("look for the schemas", statement(sql!("record/migrate/found.sql"))).await?;
     let mut applied: BTreeMap<i64, Applied> = BTreeMap::new();
     if found.bookkeeping_exists {
         let rows: Vec<Applied> =
@@ -155,7 +141,7 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
 }
 
 #[derive(FromRow)]
-struct Found {
+struct ExistingSchemas {
     schema_exists: bool,
     bookkeeping_exists: bool,
     whizbang_tables: Vec<String>,
@@ -170,11 +156,8 @@ struct Applied {
     installed_on: Instant,
 }
 
-/// Applies what is pending of our own schema, in one transaction, without a record: for a database that
-/// nobody works with yet. Operators use [`Store::migrate`].
-///
-/// # Errors
-/// What the server runs into.
+/// Applies our pending migrations in one transaction, without an audit record. This is for databases that are not in
+/// use yet. Operators use [`Store::migrate`].
 pub async fn apply(connection: &mut PgConnection) -> Result<()> {
     let doing = "create schema whizbang_operator";
     let mut transaction = connection.begin().await.map_err(|error| failure(doing, error))?;
@@ -183,10 +166,7 @@ pub async fn apply(connection: &mut PgConnection) -> Result<()> {
     transaction.commit().await.map_err(|error| failure(doing, error))
 }
 
-/// Runs the files of the stand-alone Whizbang schema up to `shape` in the first schema of the search path.
-///
-/// # Errors
-/// What the server runs into.
+/// Creates the stand-alone Whizbang schema up to `shape` in the first schema of the search path.
 pub async fn apply_whizbang(connection: &mut PgConnection, shape: Shape) -> Result<()> {
     apply_files(connection, None, shape).await
 }
@@ -206,18 +186,18 @@ async fn lock(connection: &mut PgConnection) -> Result<()> {
     run(connection, "wait for another `migrate run`", sql!("record/migrate/lock.sql")).await
 }
 
-/// Our schema with all migrations, inside the caller's transaction (sqlx's own are savepoints in it).
+/// Creates and migrates our schema inside the caller's transaction, where sqlx's own transactions become savepoints.
 async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> Result<()> {
     let doing = "create schema whizbang_operator";
     if !schema_exists {
-        // Where it exists, even IF NOT EXISTS asks for the privilege to create it.
+        // Even IF NOT EXISTS requires the privilege to create the schema.
         run(connection, doing, sql!("record/migrate/create_schema.sql")).await?;
     }
     run(connection, doing, sql!("record/migrate/enter.sql")).await?;
     operator().run_direct(None, connection, false).await.map_err(migration_failure)
 }
 
-/// A Whizbang schema of the newest shape, inside the caller's transaction: an empty one, or that of an earlier version.
+/// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's transaction.
 async fn make_whizbang(connection: &mut PgConnection, schema: &str, from: Option<Shape>) -> Result<()> {
     let doing = format!("create schema {schema}");
     statement(sql!("record/migrate/choose_service.sql"))
@@ -245,12 +225,11 @@ fn migration_failure(error: MigrateError) -> Error {
 }
 
 impl Store {
-    /// Applies what is pending of our own schema and, where `with_service`, of a stand-alone Whizbang schema; all or
-    /// nothing, with its record. One outcome a migration; none when all was applied.
+    /// Atomically applies and records our pending migrations and, if `with_service`, those of a stand-alone Whizbang
+    /// schema. Returns one outcome per pending migration.
     ///
-    /// # Errors
-    /// Schema (7) when a newer program was here; conflict (6) when another run does not end within the lock
-    /// timeout; forbidden (9).
+    /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if another run outlasts
+    /// the lock timeout.
     pub async fn migrate(&mut self, request: &Request, with_service: bool) -> Result<Settled> {
         let (limits, progress) = (self.limits(), self.progress());
         let service = self.scope().single().ok().flatten().map(str::to_owned);
@@ -349,7 +328,7 @@ async fn migrate_in(
     Ok(outcomes)
 }
 
-/// What an item of the report is called.
+/// The migration's name in the report.
 pub fn item_name(migration: &Migration) -> String {
     format!("{:04} {}", migration.version, migration.description)
 }

@@ -1,4 +1,4 @@
-//! Records of operations and the audit chain: writing them.
+//! Writes operation records and the audit chain.
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -11,7 +11,7 @@ use crate::store::postgres::change::{AuditedTx, Request};
 use crate::store::postgres::read::{ReadTx, statement};
 
 impl AuditedTx<'_> {
-    /// Learns under which id the server remembers the fate of the transaction; asked before the audit chain is locked.
+    /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit chain.
     pub(super) async fn learn_xid(&mut self) -> Result<()> {
         self.xid = Some(transaction_id(self).await?);
         Ok(())
@@ -42,8 +42,7 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
     tx.execute("begin the record of the change", start).await.map(drop).map_err(audit_failure)
 }
 
-/// Records an operation that this transaction did as a whole: what became of the items at these places, the totals, and the link
-/// of the audit chain.
+/// Records the outcomes, totals and audit link of an operation that ran entirely in this transaction.
 pub(super) async fn conclude(tx: &mut AuditedTx<'_>, ordinals: &[i32], outcomes: &[Outcome]) -> Result<()> {
     let tally = Tally::of(outcomes);
     let state = if tally.done + tally.pending == 0 { "refused" } else { "settled" };
@@ -55,7 +54,7 @@ pub(super) async fn conclude(tx: &mut AuditedTx<'_>, ordinals: &[i32], outcomes:
     Ok(())
 }
 
-/// Writes the results of all items, the totals, and what the options came to.
+/// Writes the outcomes of all items, the totals and the resolved options.
 pub(in crate::store) async fn settle(
     tx: &mut AuditedTx<'_>,
     outcomes: &[Outcome],
@@ -66,7 +65,7 @@ pub(in crate::store) async fn settle(
     settle_totals(tx, Tally::of(outcomes), state, error).await
 }
 
-/// The places of items that were not chosen, but named.
+/// The ordinals of items that were named explicitly.
 pub(super) fn places(outcomes: &[Outcome]) -> Vec<i32> {
     (0..).take(outcomes.len()).collect()
 }
@@ -86,7 +85,6 @@ async fn settle_totals(tx: &mut AuditedTx<'_>, tally: Tally, state: &str, error:
     tx.execute("record the totals", settle).await.map(drop).map_err(audit_failure)
 }
 
-/// Totals of items.
 #[derive(Clone, Copy, Debug, Default, FromRow)]
 pub(super) struct Totals {
     pub done: i64,
@@ -96,7 +94,6 @@ pub(super) struct Totals {
 }
 
 impl Totals {
-    /// As a tally.
     pub(super) fn tally(&self) -> Tally {
         let count = |count: i64| u64::try_from(count).unwrap_or_default();
         Tally {
@@ -108,7 +105,7 @@ impl Totals {
     }
 }
 
-/// Writes the results of items, those apart whose record is whole already.
+/// Writes the outcomes of items, skipping those that are already fully recorded.
 pub(super) async fn settle_items(
     tx: &mut AuditedTx<'_>,
     ordinals: &[i32],
@@ -140,10 +137,8 @@ pub(super) async fn settle_items(
     tx.execute("record the results", settle).await.map(drop).map_err(audit_failure)
 }
 
-/// Writes the whole record of items that are done: their dead letters as they are now, which is before they change.
-///
-/// # Errors
-/// Bug (70) when one of the dead letters is gone.
+/// Fully records done items, with their dead letters as before-images. Call this before changing the dead letters. A
+/// missing one is a bug (70).
 pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]) -> Result<()> {
     let table = |(.., outcome): &(i32, Uuid, &Outcome)| {
         outcome.target.as_ref().map(|target| target.source_table.clone())
@@ -172,7 +167,7 @@ pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[Outcome]) 
     append_audit(tx).await.map(drop)
 }
 
-/// Adds the link of the audit chain; its lock is the last that the transaction takes.
+/// Appends to the audit chain. The chain's lock must be the last that the transaction takes.
 pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<i64> {
     tx.learn_xid().await?;
     let append = statement(sql!("record/operations/append_audit.sql")).bind(tx.operation_id());
@@ -190,7 +185,7 @@ struct Transaction {
     xid: String,
 }
 
-/// The id under which the server remembers the fate of this transaction.
+/// The id to pass to [`transaction_status`].
 pub(super) async fn transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
     let current = statement(sql!("record/operations/transaction_id.sql"));
     let transaction: Transaction = tx.row("learn the transaction's id", current).await?;
@@ -198,18 +193,18 @@ pub(super) async fn transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
 }
 
 #[derive(FromRow)]
-struct Fate {
+struct TransactionStatus {
     status: Option<String>,
 }
 
 /// `committed`, `aborted`, `in progress`, or nothing when the server has forgotten.
 pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
     let status = statement(sql!("record/operations/transaction_status.sql")).bind(xid.to_owned());
-    let fate: Fate = tx.row("learn what became of the change", status).await?;
+    let fate: TransactionStatus = tx.row("learn what became of the change", status).await?;
     Ok(fate.status)
 }
 
-/// A record that cannot be written is its own kind of failure, unless it is one with a code of its own.
+/// Turns a generic failure into an audit failure. Errors with a specific exit code keep it.
 fn audit_failure(error: Error) -> Error {
     match error.status() {
         ExitStatus::Failed | ExitStatus::Bug => {

@@ -1,5 +1,6 @@
-//! What became of the items of an operation since: whether the messages that it let run have run, wait, or died again.
-//! It rests on our own items, for the service deletes the dead letters that were recovered after days (facts §6.11).
+//! Follows up on an operation: whether the messages that it released have run, are waiting or died again.
+//!
+//! This relies on our own items, because the service deletes recovered dead letters after some days (facts §6.11).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -7,7 +8,7 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::outcome::{Evidence, Fate, Seen};
+use crate::domain::outcome::{Evidence, Fate, OutcomeEvidence};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tools::instant::Instant;
 use crate::error::{ExitStatus, Result};
@@ -18,20 +19,16 @@ use crate::store::service::service_settings;
 
 /// One item, and what became of its message.
 #[derive(Clone, Debug)]
-pub struct Became {
-    /// Its place in the operation.
+pub struct ItemFate {
     pub ordinal: i32,
-    /// The message.
     pub message_id: Uuid,
-    /// What became of it.
     pub fate: Fate,
-    /// What tells so.
     pub evidence: Option<Evidence>,
-    /// The newest dead letter that it got since.
+    /// The message's newest dead letter since the operation.
     pub dead_letter_id: Option<Uuid>,
-    /// How many it got since.
+    /// The number of its dead letters since the operation.
     pub incarnations: i64,
-    /// The error of the newest, or of the row that waits, its first characters.
+    /// The start of the error of the newest dead letter, or of the waiting row.
     pub error: Option<String>,
 }
 
@@ -43,7 +40,7 @@ struct Item {
     message_type: Option<String>,
     action: String,
     started_at: Instant,
-    /// Those that it had when it was let run.
+    /// The attempt count when the message was released.
     attempts: i32,
     dead_letter_id: Option<Uuid>,
     open: bool,
@@ -60,7 +57,7 @@ impl Item {
     }
 }
 
-/// What the work table and what is beside it show of an item's message.
+/// What the work table and related tables show about an item's message.
 #[derive(FromRow)]
 struct Row {
     ordinal: i32,
@@ -73,15 +70,12 @@ struct Row {
 }
 
 #[derive(FromRow)]
-struct Text {
+struct HandledType {
     text: String,
 }
 
-/// What became of the done items of an operation, those below ordinal `below` or all; in their order.
-///
-/// # Errors
-/// Schema (7) where the service keeps no dead letters; what the database runs into.
-pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i32>) -> Result<Vec<Became>> {
+/// The fates of an operation's done items in order, optionally only those below ordinal `below`.
+pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i32>) -> Result<Vec<ItemFate>> {
     tx.capabilities().require_dead_letters()?;
     let doing = "look at what became of the items";
     let find = statement(sql!("record/outcomes/items.sql")).bind(operation).bind(below).bind(ERROR_TEXT);
@@ -94,7 +88,7 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i3
             tx.rows(doing, statement(sql).bind(operation).bind(below).bind(ERROR_TEXT)).await?;
         rows.extend(of_table.into_iter().map(|row| (row.ordinal, row)));
     }
-    // What is gone without a trace in its table may have left one elsewhere.
+    // A message that left no trace in its table may have left one elsewhere.
     let gone = |item: &&Item| rows.get(&item.ordinal).is_none_or(|row| !row.is_there && !row.evident);
     let gone: Vec<&Item> = items.iter().filter(gone).collect();
     let handled = receptors(tx, &gone).await?;
@@ -104,21 +98,21 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i3
         .into_iter()
         .map(|item| {
             let row = rows.remove(&item.ordinal);
-            // Where a message stays linked to its dead letter, that tells whether the service was done with it.
+            // If messages stay linked to their dead letters, the status shows whether the service finished with them.
             let letter = item.recovery_status.filter(|_| linked).map(RecoveryStatus::from_i32);
-            became(item, row, letter, &handled, &deletions)
+            item_fate(item, row, letter, &handled, &deletions)
         })
         .collect())
 }
 
-fn became(
+fn item_fate(
     item: Item,
     row: Option<Row>,
     letter: Option<RecoveryStatus>,
     handled: &BTreeSet<Uuid>,
     deletions: &Deletions,
-) -> Became {
-    // Such a recovery into the outbox stores the event as well, before anything is sent.
+) -> ItemFate {
+    // Such a recovery into the outbox stores the event before sending, so the event proves nothing.
     let by_recovery = letter.is_some() && item.source_table.as_deref() == Some("outbox");
     let evident = row.as_ref().is_some_and(|row| row.evident) && !by_recovery;
     let recovering = letter == Some(RecoveryStatus::RECOVERING);
@@ -132,12 +126,12 @@ fn became(
         Some(RecoveryStatus::HELD | RecoveryStatus::GIVEN_UP) => Some(false),
         _ => None,
     };
-    let seen = Seen {
+    let seen = OutcomeEvidence {
         asked,
         dead: item.dead_letter_id.is_some() && item.open && !recovering,
         is_there: row.as_ref().is_some_and(|row| row.is_there),
         waits: row.as_ref().is_some_and(|row| row.waits),
-        // A replay clears the bit; another verb leaves it, and then the row has been claimed since.
+        // A replay clears the failed bit. Other verbs leave it, so it counts only if the row was claimed since.
         failed: row.as_ref().is_some_and(|row| {
             let claimed = row.attempts.is_some_and(|attempts| attempts > item.attempts);
             row.failed == Some(true) && (item.action == "replay" || claimed)
@@ -147,7 +141,7 @@ fn became(
         may_be_deleted: recovering || deletions.may_have_taken(&item),
     };
     let (fate, evidence) = seen.fate();
-    Became {
+    ItemFate {
         ordinal: item.ordinal,
         message_id: item.message_id,
         fate,
@@ -171,11 +165,11 @@ async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>
     tx.ids("look at what receptors handled", find).await
 }
 
-/// What the service deletes without having handled it (facts §6.11).
+/// The rules by which the service deletes unhandled messages (facts §6.11).
 struct Deletions {
-    /// Types that anybody handles; `None` where nothing tells.
+    /// The message types that have a handler, or `None` if unknown.
     handled: Option<BTreeSet<String>>,
-    /// What was put back before this is past the retention of the inbox.
+    /// Messages put back before this time are past the inbox retention.
     before: Instant,
 }
 
@@ -191,11 +185,11 @@ async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
     let mut handled = None;
     if gone.iter().any(|item| item.is_of_inbox()) && tx.capabilities().table("wh_message_associations") {
         let find = statement(sql!("record/outcomes/handled.sql"));
-        let found: Vec<Text> = tx.rows("look at what is handled", find).await?;
-        // Where nothing is registered, that says nothing of any type.
+        let found: Vec<HandledType> = tx.rows("look at what is handled", find).await?;
+        // An empty registry says nothing about any type.
         handled = (!found.is_empty()).then(|| found.into_iter().map(|row| row.text).collect());
     }
-    // Where that is not known, any may have been deleted.
+    // If the retention is unknown, any message may have been deleted.
     let retention = match service_settings::stuck_inbox_retention(tx).await {
         Err(error) if error.status() == ExitStatus::Config => Duration::ZERO,
         retention => retention?,

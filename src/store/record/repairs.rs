@@ -1,16 +1,16 @@
-//! Repairs of sagas: their records, and the effect of one that is a statement.
+//! Records saga repairs, and runs those that are SQL statements.
 //!
-//! A repair is committed as started before anything is done for it. An effect in SQL commits together with the word that it is
-//! made; what a command did, only the participants can tell afterwards.
+//! A repair is committed as started before it has any effect. An SQL effect commits together with its `made` state. The
+//! effect of an external command can only be learned from the participants afterwards.
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::bulk::{self, By};
+use super::bulk::{self, Attribution};
 use super::{approvals, operations};
 use crate::domain::change::{ItemResult, Outcome};
 use crate::domain::saga::call::{Call, Callee};
-use crate::domain::saga::repair::{self, Key, Known, State};
+use crate::domain::saga::repair::{self, Key, RecordedRepair, State};
 use crate::domain::saga::{Definition, Saga};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
@@ -54,9 +54,9 @@ columns!(Row {
 });
 
 impl Row {
-    fn known(self) -> Result<Known> {
+    fn known(self) -> Result<RecordedRepair> {
         let unknown = |word: &str| Error::schema(format!("this program does not know the repair '{word}'"));
-        Ok(Known {
+        Ok(RecordedRepair {
             repair: repair::Repair::named(&self.action).ok_or_else(|| unknown(&self.action))?,
             state: State::ALL
                 .into_iter()
@@ -78,12 +78,14 @@ impl Row {
     }
 }
 
-/// The repairs of sagas of one kind, oldest first; none where our own schema keeps none. `ids`: of these sagas, or else
-/// those of all that are open.
+/// The repairs of one kind of saga, oldest first: those of the sagas `ids`, or else all open ones.
 ///
-/// # Errors
-/// Schema (7) for one that a newer program made.
-pub async fn of_sagas(tx: &mut ReadTx<'_>, saga: &str, ids: Option<&[String]>) -> Result<Vec<Known>> {
+/// Empty if our schema has no repairs table. Fails with schema (7) on a repair from a newer program.
+pub async fn of_sagas(
+    tx: &mut ReadTx<'_>,
+    saga: &str,
+    ids: Option<&[String]>,
+) -> Result<Vec<RecordedRepair>> {
     if !tx.capabilities().repairs {
         return Ok(Vec::new());
     }
@@ -99,7 +101,6 @@ pub async fn of_sagas(tx: &mut ReadTx<'_>, saga: &str, ids: Option<&[String]>) -
 /// An operation that holds messages for a repair.
 #[derive(Clone, Debug, FromRow)]
 pub struct Holding {
-    /// The operation.
     pub operation_id: Uuid,
     /// How it holds them.
     pub action: String,
@@ -107,40 +108,34 @@ pub struct Holding {
     pub ids: Vec<Uuid>,
 }
 
-/// What a try of a repair holds still, the last one first.
-///
-/// # Errors
-/// What the database runs into.
+/// The holds of a repair attempt that are still in place, newest first.
 pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding>> {
     tx.rows("look up what is held", statement(sql!("record/repairs/held.sql")).bind(operation)).await
 }
 
-/// A repair that is to be begun, and by what it goes.
+/// Everything needed to start a repair.
 #[derive(Clone, Copy, Debug)]
-pub struct Begin<'b> {
-    /// Its key.
+pub struct RepairAttempt<'b> {
     pub key: &'b Key,
-    /// The saga as it was when it was decided.
+    /// The saga as it was when the repair was decided.
     pub saga: &'b Saga,
-    /// Its kind.
     pub definition: &'b Definition,
-    /// What was known of this repair before.
-    pub before: Option<&'b Known>,
-    /// Who does it, where its operation was planned, and approved by a second person; else it is begun already.
-    pub planned: Option<&'b By>,
+    /// The record of an earlier attempt.
+    pub before: Option<&'b RecordedRepair>,
+    /// Who runs the repair, if it was planned and approved. `None` if its operation has already begun.
+    pub planned: Option<&'b Attribution>,
 }
 
-/// Why something was not begun: nothing was done.
+/// Why a repair was not started. Nothing was changed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Refusal {
     /// Stable, kebab-case.
     pub code: &'static str,
-    /// Why, as a fragment.
+    /// The reason, as a sentence fragment.
     pub why: String,
 }
 
 impl Refusal {
-    /// A refusal with this code.
     pub fn new(code: &'static str, why: impl Into<String>) -> Self {
         Self { code, why: why.into() }
     }
@@ -148,15 +143,16 @@ impl Refusal {
 
 impl Store {
     /// Commits a repair as started, unless the saga moved since or another session was first.
-    ///
-    /// # Errors
-    /// What the database runs into.
-    pub async fn start_repair(&mut self, request: &Request, begin: Begin<'_>) -> Result<Option<Refusal>> {
+    pub async fn start_repair(
+        &mut self,
+        request: &Request,
+        begin: RepairAttempt<'_>,
+    ) -> Result<Option<Refusal>> {
         let Some(by) = begin.planned else {
             let start = async |tx: &mut AuditedTx<'_>| start(tx, begin).await;
             return Ok(self.transact(request, Mode::Apply, start).await?);
         };
-        // What is not begun uses no approval.
+        // Roll back on a refusal, so that the approval is not consumed.
         let start = async |tx: &mut AuditedTx<'_>| match start(tx, begin).await? {
             Some(refusal) => Err(Error::conflict(refusal.why)),
             None => Ok(None),
@@ -164,16 +160,15 @@ impl Store {
         self.use_approval(request, by, start).await
     }
 
-    /// Makes a repair that is a statement, and says so in the same transaction; of one that is a command, says that it is about
-    /// to begin. Whoever changes what it changes meanwhile is not overwritten: the saga is looked at in the snapshot of the
-    /// effect.
+    /// Runs an SQL repair and records it in the same transaction. For a command, only records that it is about to
+    /// start.
     ///
-    /// # Errors
-    /// Conflict (6) where another session changed what it changes; what the statement runs into. Nothing was done then.
+    /// The saga is rechecked in the effect's snapshot, so concurrent changes are never overwritten: they cause a
+    /// conflict (6). A failure changes nothing.
     pub async fn make_repair(
         &mut self,
         request: &Request,
-        begin: Begin<'_>,
+        begin: RepairAttempt<'_>,
         call: &Call,
     ) -> Result<Result<(), Refusal>> {
         let key = begin.key.id();
@@ -198,10 +193,7 @@ impl Store {
         Ok(self.transact_with(Access::Fenced, request, Mode::Apply, make).await?)
     }
 
-    /// Ends a try of a repair that did nothing. `left`: how far the repair is without it.
-    ///
-    /// # Errors
-    /// What the database runs into.
+    /// Ends a repair attempt that had no effect, leaving the repair in state `left`.
     pub async fn let_go_of_repair(
         &mut self,
         request: &Request,
@@ -220,19 +212,18 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, let_go).await.map(drop)?)
     }
 
-    /// Records what a repair came to, and ends its operation with the audit record. `before`: the operation that tried it
-    /// last; nothing where none began. A planned operation goes on where the repair is not confirmed yet. What the participants
-    /// answered stands in the audit record itself, which no pruning shortens.
+    /// Records a repair's result and ends its operation with an audit record.
     ///
-    /// # Errors
-    /// Audit (11) when the record cannot be written.
+    /// `result` includes the operation that last attempted the repair, and is `None` if none started. A planned
+    /// operation stays open until the repair is confirmed. The participants' answers go into the audit record itself,
+    /// which is never pruned.
     pub async fn end_repair(
         &mut self,
         request: &Request,
         key: Uuid,
         result: Option<(&repair::Result, Uuid)>,
         outcome: &Outcome,
-        (by, planned): (&By, bool),
+        (by, planned): (&Attribution, bool),
     ) -> Result<()> {
         let by = &approvals::with(by, "probes", outcome.after["probes"].clone());
         let note = async |tx: &mut AuditedTx<'_>| {
@@ -267,7 +258,7 @@ impl Store {
 }
 
 /// Records that a repair begins, or says why it does not.
-async fn start(tx: &mut AuditedTx<'_>, begin: Begin<'_>) -> Result<Option<Refusal>> {
+async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Option<Refusal>> {
     tx.capabilities().require_repairs()?;
     if let Some(moved) = moved(tx, begin).await? {
         return Ok(Some(moved));
@@ -287,9 +278,8 @@ async fn start(tx: &mut AuditedTx<'_>, begin: Begin<'_>) -> Result<Option<Refusa
     Ok(started.is_empty().then(|| Refusal::new("locked", "another session was first to repair it")))
 }
 
-/// Whether the saga is another than the one that was decided about. Where it has a version that decides; else all that the
-/// query tells of its state.
-async fn moved(tx: &mut AuditedTx<'_>, begin: Begin<'_>) -> Result<Option<Refusal>> {
+/// Refuses if the saga's version, state or update time has changed since the repair was decided.
+async fn moved(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Option<Refusal>> {
     let ids = [begin.saga.saga_id.clone()];
     let found = sagas::find_apart(tx, begin.definition, &ids).await??;
     let fence = |saga: &Saga| (saga.version.clone(), saga.state.clone(), saga.updated_at);

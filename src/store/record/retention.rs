@@ -1,8 +1,7 @@
-//! How long the images of rows that operations recorded are kept: finding those that may go, and pruning them. The
-//! operations, their items, the totals and the audit stay.
+//! Finds and prunes old row images. Operations, items, totals and the audit chain are kept.
 //!
-//! Whatever reads `before` or `after` of an item has to say so where they are gone. What is still needed for an open operation is never
-//! pruned: see `record/retention/needed.sql`.
+//! Code that reads an item's `before` or `after` must tell the user if they were pruned. Images that an open operation
+//! needs are never pruned: see `record/retention/needed.sql`.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -22,42 +21,38 @@ pub type PartKey = (Uuid, Option<i32>);
 /// A part of an operation that has images of rows.
 #[derive(Clone, Debug, FromRow)]
 pub struct Part {
-    /// The operation.
     pub operation_id: Uuid,
     /// The chunk; `None` where one transaction did it all.
     pub chunk: Option<i32>,
     /// How many items have images.
     pub images: i64,
-    /// Why all of them stay: `kept` (a purge that can be restored still), `in-use` (by an open undo or restore).
+    /// Why all images must stay: `kept` (a purge that can still be restored) or `in-use` (by an open undo or restore).
     pub stays: Option<String>,
 }
 
 impl Part {
-    /// The part itself.
     pub fn key(&self) -> PartKey {
         (self.operation_id, self.chunk)
     }
 }
 
-/// What became of a part.
+/// The result of pruning a part.
 #[derive(Clone, Debug, FromRow)]
 pub struct PrunedPart {
-    /// The operation.
     pub operation_id: Uuid,
     /// How many items have lost their images.
     pub images: i64,
     /// How many have kept them.
     pub kept: i64,
-    /// Why it stays as it was: `kept`, `in-use`, or `changed` where the items are not what was recorded of them.
+    /// Why the part was skipped: `kept`, `in-use`, or `changed` if its items no longer match the audit record.
     pub refused: Option<String>,
 }
 
-/// That images of an operation were pruned.
+/// A summary of the prunes that affected an operation.
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct Pruned {
     /// The operation that pruned last.
     pub pruned_by: Uuid,
-    /// When.
     pub pruned_at: Instant,
     /// How many items have lost their images by now.
     pub images: i64,
@@ -70,10 +65,7 @@ impl std::fmt::Display for Pruned {
     }
 }
 
-/// The parts of operations of the service that ended at least so long ago and have images, the oldest first.
-///
-/// # Errors
-/// Schema (7) without our own schema as this needs it.
+/// The parts that still have images, from operations that ended at least `older_than` ago, oldest first.
 pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
@@ -82,20 +74,17 @@ pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part
 }
 
 #[derive(FromRow)]
-struct Needed {
+struct NeededImage {
     operation_id: Uuid,
     chunk: Option<i32>,
     ordinal: i32,
 }
 
-/// Items of these parts whose images something still needs, by their ordinals: their messages wait, or are dead.
-///
-/// # Errors
-/// What the database runs into.
+/// The ordinals of items whose images are still needed, because their messages are waiting or dead.
 pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
     let sql = on_any_dead_letters!(tx.capabilities().dead_letters(), "record/retention/needed.sql");
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
-    let found: Vec<Needed> =
+    let found: Vec<NeededImage> =
         tx.rows("look at which images are needed", statement(sql).bind(ids).bind(chunks)).await?;
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
     for item in found {
@@ -104,10 +93,8 @@ pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<P
     Ok(needed)
 }
 
-/// Prunes these parts but for what is needed, and adds the proof to the chain, whose end is locked from then on.
-///
-/// # Errors
-/// Forbidden (9) for a role that may not; what the database runs into.
+/// Prunes these parts, except for needed images, and appends the proof to the audit chain. This locks the chain until
+/// the transaction ends.
 pub async fn prune(
     tx: &mut AuditedTx<'_>,
     older_than: Duration,
@@ -127,10 +114,7 @@ pub async fn prune(
     tx.rows("prune the images", prune).await
 }
 
-/// Whether images of an operation were pruned, and by which operation; `None` also where none can be.
-///
-/// # Errors
-/// What the database runs into.
+/// Returns `None` if nothing was pruned, or if our schema predates pruning.
 pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Pruned>> {
     if !tx.capabilities().operator_retention {
         return Ok(None);

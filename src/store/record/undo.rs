@@ -1,4 +1,4 @@
-//! What an operation did, to be taken back: what its items were, and whether they still are as it left them.
+//! Reads what an operation did, in order to undo it.
 
 use std::collections::BTreeSet;
 
@@ -14,30 +14,25 @@ use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::service::writes::undo::{about, ordinals};
 
-/// Something that an operation did.
+/// An item that an operation changed.
 #[derive(Clone, Debug)]
-pub struct Done {
-    /// Its number in the operation.
+pub struct DoneItem {
     pub ordinal: i32,
     /// The table as the record has it: `outbox`, `inbox`, `perspective`, `broker`.
     pub source_table: String,
     /// The work table that the message is or was in.
     pub work_table: Option<WorkTable>,
-    /// The message.
     pub message_id: Uuid,
-    /// The message of its work row: an edit made a new one.
+    /// The key of the work row. It differs from `message_id` after an edit, which creates a new message.
     pub row_id: Uuid,
-    /// The dead letter, where there was one.
     pub dead_letter_id: Option<Uuid>,
-    /// The stream.
     pub stream_id: Option<Uuid>,
     /// Whether the service was asked to put the message back.
     pub handed_over: bool,
-    /// Whether it was taken back already.
     pub undone: bool,
-    /// Whether the record has the row before or after.
+    /// Whether the record has a before-image or an after-image.
     pub has_image: bool,
-    /// Whether the record says how the dead letter was left.
+    /// Whether the record has the dead letter's state after the change.
     pub has_left: bool,
     /// The schedule that the row was given.
     pub scheduled_after: Option<Instant>,
@@ -45,7 +40,7 @@ pub struct Done {
     pub row: Option<WorkRow>,
 }
 
-impl FromRow<'_, PgRow> for Done {
+impl FromRow<'_, PgRow> for DoneItem {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let work_table: String = row.try_get("work_table")?;
         let work_table = if work_table == "broker" { "inbox" } else { &work_table };
@@ -68,39 +63,34 @@ impl FromRow<'_, PgRow> for Done {
     }
 }
 
-/// What `operation` did to `ids`: messages, or else dead letters.
-///
-/// # Errors
-/// What the database runs into.
-pub async fn done(tx: &mut ReadTx<'_>, operation: Uuid, ids: &[Uuid], by_message: bool) -> Result<Vec<Done>> {
+/// What `operation` did to `ids`, which are messages if `by_message` and dead letters otherwise.
+pub async fn done(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    ids: &[Uuid],
+    by_message: bool,
+) -> Result<Vec<DoneItem>> {
     let find = statement(sql!("record/undo/items.sql")).bind(operation).bind(ids.to_vec()).bind(by_message);
     tx.rows("look at what the operation did", find).await
 }
 
-/// A change that an undo without an id takes back.
+/// The change that `undo` reverts when it is given no id.
 #[derive(Clone, Copy, Debug, FromRow)]
-pub struct Last {
-    /// The operation.
+pub struct LastChange {
     pub id: Uuid,
-    /// Whether the actor took something back since: then there was a later change.
+    /// Whether the actor has undone something since, which means that there was a later change.
     pub is_older: bool,
 }
 
-/// The last change of an actor to the service that is neither an undo nor undone, whether it has an undo or not.
-///
-/// # Errors
-/// Schema (7) without our own schema as this program has it.
-pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<Last>> {
+/// The actor's last change to the service that is neither an undo nor undone. It may not be undoable.
+pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<LastChange>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
     let find = statement(sql!("record/undo/last_change.sql")).bind(actor.to_owned()).bind(service);
     tx.optional("look for the last change", find).await
 }
 
-/// The last operation of an actor on the service of which something is left to do: it waits to be done, or was interrupted.
-///
-/// # Errors
-/// What the database runs into.
+/// The actor's last operation on the service that is still waiting or was interrupted.
 pub async fn unfinished(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<Uuid>> {
     let service = tx.capabilities().service.clone();
     let find = statement(sql!("record/undo/unfinished.sql")).bind(actor.to_owned()).bind(service);
@@ -108,10 +98,7 @@ pub async fn unfinished(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<Uuid>
     Ok(found.first().copied())
 }
 
-/// Those of these items whose events the service added to the event store when it put the messages back.
-///
-/// # Errors
-/// What the database runs into.
+/// The items whose events the service added to the event store during recovery.
 pub async fn events_added(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Result<BTreeSet<i32>> {
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
@@ -120,10 +107,7 @@ pub async fn events_added(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -
     ordinals(tx, "look for events that stay", find).await
 }
 
-/// Those of these items whose projections the service told to rewind to their events when it put them back.
-///
-/// # Errors
-/// What the database runs into.
+/// The items whose projections the service told to rewind during recovery.
 pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Result<BTreeSet<i32>> {
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
@@ -132,7 +116,7 @@ pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Res
     ordinals(tx, "look for projections that rewind", find).await
 }
 
-/// The parameters by which an operation is known to take back another.
+/// Reads the id of the reverted operation from an undo's parameters.
 pub fn undone_by(parameters: &Value) -> Option<Uuid> {
     parameters["operation"].as_str()?.parse().ok()
 }

@@ -11,43 +11,34 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// Why rows wait.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Waits {
+pub enum WaitReason {
     /// The back-off rule set the time.
     BackOff,
-    /// Something else did: the application, or an operator.
+    /// The application or an operator set the time.
     Planned,
-    /// For ever.
+    /// Scheduled for infinity.
     Parked,
-    /// For the coalesce worker.
+    /// Waiting for the coalesce worker.
     Coalescing,
 }
 
-/// Rows of one table that wait for one reason, after as many tries, about as long.
+/// Rows of one table with the same reason to wait, the same number of tries and a similar time left.
 #[derive(Clone, Debug)]
 pub struct Scheduled {
-    /// The table.
     pub table: WorkTable,
-    /// Why they wait.
-    pub waits: Waits,
-    /// Tries so far; the greatest number stands for all from which the delay does not grow.
+    pub waits: WaitReason,
+    /// Tries so far, capped at the number where the delay stops growing.
     pub tries: i32,
-    /// Between which of the [`ahead_bounds`] their time is; `None` when parked.
+    /// The interval of [`ahead_bounds`] that contains the scheduled time, or `None` when parked.
     pub bucket: Option<usize>,
-    /// How many.
     pub count: i64,
-    /// The earliest time.
     pub next: Instant,
-    /// The latest time.
     pub latest: Instant,
 }
 
-/// Counts the unprocessed rows that are scheduled for later. A wait with the back-off rule's name is one that
-/// [`backoff::explain`] explains by it.
-///
-/// # Errors
-/// What the database runs into.
+/// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same rule as in
+/// [`backoff::explain`].
 pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
     let sql = on_inbox!(tx.capabilities().split_inbox(), sql!("service/backlog/scheduled.sql"));
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
@@ -67,10 +58,10 @@ impl FromRow<'_, PgRow> for Scheduled {
         Ok(Self {
             table: WorkTable::from_wh_name(&table).ok_or_else(|| unknown("source_table"))?,
             waits: match waits.as_str() {
-                "back-off" => Waits::BackOff,
-                "planned" => Waits::Planned,
-                "parked" => Waits::Parked,
-                "coalescing" => Waits::Coalescing,
+                "back-off" => WaitReason::BackOff,
+                "planned" => WaitReason::Planned,
+                "parked" => WaitReason::Parked,
+                "coalescing" => WaitReason::Coalescing,
                 _ => return Err(unknown("waits")),
             },
             tries: row.try_get("tries")?,

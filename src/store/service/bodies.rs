@@ -1,4 +1,4 @@
-//! Bodies as they are stored: the text of the jsonb, never parsed here. Fetched only when asked for.
+//! Message bodies as stored. They are fetched only on request, as the text of the jsonb, and never parsed here.
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -7,26 +7,23 @@ use super::filters::on_events;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// The body of a message or of a dead letter, as text.
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct StoredBody {
     /// The message, the event or the dead letter.
     pub id: Uuid,
     /// event_data, or the envelope of a dead letter.
     pub body: Option<String>,
-    /// Its metadata.
     pub metadata: Option<String>,
-    /// Its scope: tenant and user.
+    /// The tenant and user.
     pub scope: Option<String>,
 }
 
-/// The bodies of work rows of the outbox and the inbox.
 pub async fn of_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBody>> {
     let find = statement(sql!("service/messages/work_bodies.sql")).bind(id);
     tx.rows("read the body", find).await
 }
 
-/// The body of an event of the event store; without text where it was reaped (facts §1.8).
+/// Reads the body of a stored event. The text is missing if the body was reaped (facts §1.8).
 pub async fn of_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
     let sql = on_events!(tx.capabilities().table("wh_event_body"), sql!("service/messages/event_body.sql"));
     tx.optional("read the body of the event", statement(sql).bind(id)).await

@@ -1,4 +1,4 @@
-//! The service's canary campaigns: reading them. They came in September 2026; before that there is nothing to read.
+//! Reads the service's canary campaigns, which exist since September 2026.
 
 use std::collections::BTreeMap;
 
@@ -11,7 +11,7 @@ use crate::error::{Error, Result};
 use crate::store::postgres::read::{ReadTx, statement};
 
 const CAMPAIGNS: &str = "wh_dlq_probe_campaigns";
-/// Letters of an error text that are read.
+/// How many characters of an error text to read.
 const ERROR_TEXT: i32 = 400;
 
 /// The service's function that releases a cohort.
@@ -47,11 +47,8 @@ pub fn known(tx: &ReadTx<'_>) -> bool {
     tx.capabilities().table(CAMPAIGNS)
 }
 
-/// The campaigns, latest first, and the errors of which dead letters are held without one; `limit` at the most. `None` where the
-/// service has none.
-///
-/// # Errors
-/// What the database runs into.
+/// Lists campaigns, latest first, along with errors that have held dead letters but no campaign. Returns `None` if the
+/// service does not support campaigns.
 pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>> {
     if !known(tx) {
         return Ok(None);
@@ -60,13 +57,13 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
     tx.rows("list the service's campaigns", list).await.map(Some)
 }
 
-struct OfLetter {
+struct LetterCampaign {
     dead_letter_id: Uuid,
     probe: bool,
     cohort: Cohort,
 }
 
-impl FromRow<'_, PgRow> for OfLetter {
+impl FromRow<'_, PgRow> for LetterCampaign {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {
             dead_letter_id: row.try_get("dead_letter_id")?,
@@ -76,11 +73,9 @@ impl FromRow<'_, PgRow> for OfLetter {
     }
 }
 
-/// The latest campaign for the error of each of these dead letters, and whether it is one of its probes. `counts`: how many dead
-/// letters are held for the error is counted, which takes long; else only whether this one is.
+/// Finds the latest campaign for each dead letter's error, and whether the dead letter is one of its probes.
 ///
-/// # Errors
-/// What the database runs into.
+/// With `counts`, all held dead letters with that error are counted, which is slow. Otherwise only the given one is.
 pub async fn of_dead_letters(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -90,14 +85,12 @@ pub async fn of_dead_letters(
         return Ok(BTreeMap::new());
     }
     let find = statement(sql!("service/campaigns/of_dead_letters.sql")).bind(ids.to_vec()).bind(counts);
-    let found: Vec<OfLetter> = tx.rows("look for the service's campaigns", find).await?;
+    let found: Vec<LetterCampaign> = tx.rows("look for the service's campaigns", find).await?;
     Ok(found.into_iter().map(|found| (found.dead_letter_id, (found.cohort, found.probe))).collect())
 }
 
-/// The held dead letters that the service would release together.
-///
-/// # Errors
-/// Schema (7) where the service cannot release any; what the database runs into.
+/// Finds the held dead letters that the service would release together. Fails with a schema error if the service cannot
+/// release cohorts.
 pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>> {
     if !known(tx) || !tx.capabilities().function(RELEASE) {
         return Err(missing(&tx.capabilities().service));

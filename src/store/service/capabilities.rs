@@ -1,12 +1,11 @@
-//! What a service's schema has: tables, columns, functions. Everything adapts to these; the era is
-//! a name for display.
+//! The tables, columns and functions that a service's schema has. Code adapts to these; the era is only for display.
 
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::printed::command;
 use crate::error::{Error, Result};
 pub use crate::store::postgres::found::Capabilities;
 
-/// What every era has, and every row that is put back is made of.
+/// The columns needed to put a row back. Every era has them.
 const MAPPED: [(&str, &[&str]); 3] = [
     (
         "wh_outbox",
@@ -44,32 +43,29 @@ const MAPPED: [(&str, &[&str]); 3] = [
 ];
 
 impl Capabilities {
-    /// Whether the table is there.
     pub fn table(&self, table: &str) -> bool {
-        asked_for(table);
+        assert_probed(table);
         self.tables.contains_key(table)
     }
 
-    /// Whether the column is there.
     pub fn column(&self, table: &str, column: &str) -> bool {
         debug_assert!(columns_asked_for(table), "the probe does not ask for the columns of {table}");
         self.tables.get(table).is_some_and(|columns| columns.contains(column))
     }
 
-    /// Whether a table is there that the service got late, and this role may read it. What only adds to a report asks for this, so
-    /// that an older grant does not stop the whole.
+    /// Whether a recently added table exists and this role may read it. Optional parts of a report check this, so that
+    /// outdated grants do not fail the whole report.
     pub fn reads(&self, table: &str) -> bool {
         self.table(table) && self.late_tables_readable.contains(table)
     }
 
-    /// The columns of a table.
     pub(in crate::store) fn columns(&self, table: &str) -> impl Iterator<Item = &str> {
         self.tables.get(table).into_iter().flatten().map(String::as_str)
     }
 
-    /// Whether the service has a function of this name. The probe tells of functions as it tells of tables.
+    /// Whether the service has this function. The probe lists functions among the tables.
     pub fn function(&self, name: &str) -> bool {
-        asked_for(name);
+        assert_probed(name);
         self.tables.contains_key(&format!("{name}()"))
     }
 
@@ -83,13 +79,13 @@ impl Capabilities {
         self.table("wh_event_body")
     }
 
-    /// Whether an outbox row that waits to be grouped with others blocks what is behind it in its stream, as until September 2026
+    /// Whether an outbox row waiting to be grouped blocks later rows of its stream, as it did until September 2026
     /// (facts §6.16).
     pub fn grouped_rows_block(&self) -> bool {
         self.column("wh_outbox", "coalesce_group") && !self.split_inbox()
     }
 
-    /// Whether an index finds all waiting outbox rows of a stream. The probe tells of it as it tells of tables.
+    /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index among the tables.
     pub fn outbox_stream_index(&self) -> bool {
         self.table("idx_outbox_stream_run")
     }
@@ -109,8 +105,8 @@ impl Capabilities {
         if self.dead_letters_in_public { "public" } else { &self.service }
     }
 
-    /// How the service recovers dead letters by itself. The text of the sweep cannot be asked; it changed when the
-    /// campaigns came (facts §3.1), and their table can.
+    /// The rules of the service's automatic recovery. We cannot inspect the sweep itself, but it changed when campaigns
+    /// were added (facts §3.1), so we check for their table.
     pub fn recovery(&self) -> RecoveryRules {
         RecoveryRules {
             sweep_keeps_held: self.table("wh_dlq_probe_campaigns"),
@@ -137,10 +133,6 @@ impl Capabilities {
         }
     }
 
-    /// Fails unless the service keeps dead letters.
-    ///
-    /// # Errors
-    /// Schema (7), saying what is missing.
     pub fn require_dead_letters(&self) -> Result<()> {
         if self.dead_letters() {
             return Ok(());
@@ -157,11 +149,8 @@ impl Capabilities {
         )))
     }
 
-    /// Fails unless the work tables have what a row that is put back is made of: it is mapped by column name, and what is
-    /// named otherwise would be lost in silence.
-    ///
-    /// # Errors
-    /// Schema (7), saying what is missing.
+    /// Fails unless the work tables have the columns needed to put a row back. Values are mapped by column name, so a
+    /// renamed column would silently lose data.
     pub fn require_work_columns(&self) -> Result<()> {
         for (table, columns) in MAPPED {
             if let Some(column) = columns.iter().find(|column| !self.column(table, column)) {
@@ -178,10 +167,7 @@ impl Capabilities {
         Ok(())
     }
 
-    /// Fails unless our own schema keeps approvals, and with them all that changes and their record need.
-    ///
-    /// # Errors
-    /// Schema (7), naming `migrate run`.
+    /// Fails unless our schema supports approvals, which implies everything else that changes and their record need.
     pub fn require_approvals(&self) -> Result<()> {
         self.require_operator_schema()?;
         if self.approvals {
@@ -190,10 +176,6 @@ impl Capabilities {
         Err(older_schema())
     }
 
-    /// Fails unless our own schema keeps findings.
-    ///
-    /// # Errors
-    /// Schema (7), naming `migrate run`.
     pub fn require_findings(&self) -> Result<()> {
         self.require_operator_schema()?;
         if self.findings && self.approvals {
@@ -202,10 +184,6 @@ impl Capabilities {
         Err(Error::schema("schema 'whizbang_operator' keeps no findings yet").hint(run_migrations()))
     }
 
-    /// Fails unless our own schema keeps repairs.
-    ///
-    /// # Errors
-    /// Schema (7), naming `migrate run`.
     pub fn require_repairs(&self) -> Result<()> {
         self.require_approvals()?;
         if self.repairs {
@@ -214,10 +192,6 @@ impl Capabilities {
         Err(older_schema())
     }
 
-    /// Fails unless our own schema is there.
-    ///
-    /// # Errors
-    /// Schema (7), naming `migrate run`.
     pub fn require_operator_schema(&self) -> Result<()> {
         if self.operator_schema {
             return Ok(());
@@ -227,7 +201,7 @@ impl Capabilities {
     }
 }
 
-/// How our own schema is made, or brought up to this program.
+/// The hint that explains how to create or upgrade our schema.
 pub fn run_migrations() -> String {
     format!("run {}, or give a DBA the output of {}", command!("migrate run"), command!("migrate plan"))
 }
@@ -236,8 +210,8 @@ pub(in crate::store) fn older_schema() -> Error {
     Error::schema("schema 'whizbang_operator' is of an older version of this program").hint(run_migrations())
 }
 
-/// What the probe does not ask for would always seem to be missing.
-fn asked_for(table: &str) {
+/// Catches names that the probe does not list, because they would always appear to be missing.
+fn assert_probed(table: &str) {
     debug_assert!(super::choice::PROBE.question.contains(table), "the probe does not ask for {table}");
 }
 

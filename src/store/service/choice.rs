@@ -1,4 +1,4 @@
-//! The doors of the store for whoever reads, and which of the schemas that are found there is the service.
+//! The store's entry points for reading, and the choice of the service's schema.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,12 +8,13 @@ use sqlx::{FromRow, Row};
 use super::capabilities::Capabilities;
 use super::columns;
 use crate::domain::printed::command;
+use crate::domain::scope::Scope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::ConnectTarget;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::session::{Access, Limits, Probe, Scope, Store};
+use crate::store::postgres::session::{Access, Limits, Probe, Store};
 
-/// What every transaction asks first.
+/// The first query of every transaction.
 pub(in crate::store) const PROBE: Probe = Probe {
     question: sql!("service/session/probe.sql"),
     choose: |rows, schema| {
@@ -28,10 +29,9 @@ impl Store {
         Self::asking(target, limits, scope, PROBE)
     }
 
-    /// Runs `work` in a read transaction on the one service of the scope.
+    /// Runs `work` in a read transaction on the single service in scope.
     ///
-    /// # Errors
-    /// Usage (2) when the scope is not one service, schema (7) when there is none; whatever `work` returns.
+    /// Fails with a usage error if the scope is not a single service, and with a schema error if there is no service.
     pub async fn read<T>(&mut self, work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>) -> Result<T> {
         let schema = self.scope().single()?.map(str::to_owned);
         self.read_in(schema.as_deref(), work).await
@@ -39,9 +39,6 @@ impl Store {
 
     /// Runs `work` once for each service of the scope, each in a transaction of its own, in the order
     /// of their names.
-    ///
-    /// # Errors
-    /// As [`read`](Self::read).
     pub async fn read_each<T>(
         &mut self,
         mut work: impl AsyncFnMut(&mut ReadTx<'_>) -> Result<T>,
@@ -65,7 +62,7 @@ impl Store {
         Ok(results)
     }
 
-    /// Runs `work` in a read transaction on the service that is named, or else the only one.
+    /// Runs `work` in a read transaction on the named service, or on the only one if none is named.
     async fn read_in<T>(
         &mut self,
         schema: Option<&str>,
@@ -79,10 +76,8 @@ impl Store {
         self.end_read(result).await
     }
 
-    /// Runs `work` in a read transaction on the service of that name, whatever the scope.
-    ///
-    /// # Errors
-    /// Schema (7) when there is no such service; whatever `work` returns.
+    /// Runs `work` in a read transaction on the named service, ignoring the scope. Fails with a schema error if there
+    /// is no such service.
     pub async fn read_of<T>(
         &mut self,
         service: &str,
@@ -91,11 +86,8 @@ impl Store {
         self.read_in(Some(service), work).await
     }
 
-    /// Runs `work` in a read transaction that needs no service: for doctor, migrate and the audit. The
-    /// capabilities are those of the chosen service where one can be chosen.
-    ///
-    /// # Errors
-    /// Whatever `work` returns, or what the connection runs into.
+    /// Runs `work` in a read transaction that needs no service, as doctor, migrate and the audit do. If a service can
+    /// be chosen, the transaction has its capabilities.
     pub async fn read_bare<T>(&mut self, work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>) -> Result<T> {
         let schema = self.scope().single().ok().flatten().map(str::to_owned);
         let mut tx = self.begin(schema.as_deref(), Access::Read).await?;
@@ -132,8 +124,8 @@ fn no_service() -> Error {
         ))
 }
 
-/// Chooses the service: the schema that is asked for, else the only one that has wh_outbox. Its relations
-/// are those of its schema and, for what era B left there, those of public.
+/// Chooses the requested schema, or else the only one with wh_outbox. The service's relations include those that era B
+/// left in public.
 fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
     let services: BTreeSet<&str> = relations
         .iter()
@@ -219,20 +211,20 @@ const FINDINGS: (&str, &str) = ("whizbang_operator", "findings");
 const REPAIRS: (&str, &str) = ("whizbang_operator", "repairs");
 const PRUNED: (&str, &str) = ("whizbang_operator", "pruned");
 
-/// A table or view of a schema that may be a service's, with its columns where these matter.
+/// A table or view in a possible service schema. Columns are listed only if we adapt to them.
 struct Relation {
     schema: String,
     relation: String,
     usable: bool,
     readable: bool,
     columns: BTreeSet<String>,
-    /// Those of the columns that a row put in without them gets a value for, or needs one.
+    /// The columns that have a default or are NOT NULL.
     filled: BTreeSet<String>,
     triggers: Vec<String>,
 }
 
 impl Relation {
-    /// What may do something to rows that are put in, and this program does not know.
+    /// Lists unknown columns and triggers that could affect inserted rows.
     fn unknown(&self) -> Vec<String> {
         let Self { schema, relation, .. } = self;
         let columns = self.filled.iter().filter(|column| !columns::is_known(relation, column));

@@ -1,7 +1,7 @@
-//! Rows are put in and changed by column name: a column that this program does not know, or that a record does not have, gets its
-//! default, which is not always null.
+//! Fills in the table, key and column placeholders of the generic statements in `writes/rows/`, using the catalog.
 //!
-//! The general statements of `writes/rows/` hold marks for a table, its key and its columns, which are filled from the catalog here.
+//! Rows are inserted and updated by column name. A column that is unknown to this program, or missing from a record,
+//! gets its default, which is not always null.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use crate::error::Result;
 use crate::store::postgres::names::quoted;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 
-/// The tables into which rows are put, with the columns that this program knows, of all eras (facts §1.1 to §1.9).
+/// The tables we insert into, with their known columns across all eras (facts §1.1 to §1.9).
 pub const KNOWN: [(&str, &[&str]); 5] = [
     (
         "wh_outbox",
@@ -155,19 +155,18 @@ pub const KNOWN: [(&str, &[&str]); 5] = [
     ),
 ];
 
-/// The triggers of these tables that this program knows.
+/// The known triggers on those tables.
 pub const TRIGGERS: [&str; 3] = [
     "wh_inbox_fill_source_defaults_trg",
     "trg_wh_dead_letters_notify",
     "trg_wh_dead_letters_settle_superseded_recovery",
 ];
 
-/// Whether this program knows the column; of other tables than these it need not.
+/// Whether this program knows the column. Always true for tables that are not in [`KNOWN`].
 pub(super) fn is_known(table: &str, column: &str) -> bool {
     KNOWN.iter().find(|(name, _)| *name == table).is_none_or(|(_, columns)| columns.contains(&column))
 }
 
-/// The column by which a row of the table is known.
 fn key(table: &str) -> &'static str {
     match table {
         "wh_perspective_events" => "event_work_id",
@@ -176,7 +175,7 @@ fn key(table: &str) -> &'static str {
     }
 }
 
-/// The order in which everybody locks rows of the table (facts §5).
+/// The lock order that all writers follow (facts §5).
 fn order(table: &str) -> &'static str {
     match table {
         "wh_outbox" => "w.stream_id, w.created_at, w.message_id",
@@ -187,22 +186,21 @@ fn order(table: &str) -> &'static str {
     }
 }
 
-/// A general statement, written out for one table.
-pub(in crate::store) struct Written(String);
+/// A generic statement with its placeholders filled in for one table.
+pub(in crate::store) struct TableSql(String);
 
-impl Written {
-    /// The statement for this table.
+impl TableSql {
     pub fn on(sql: &str, table: &str) -> Self {
         let marks = [("{table}", table), ("{key}", key(table)), ("{order}", order(table))];
         Self(marks.iter().fold(sql.to_owned(), |sql, (mark, name)| sql.replace(mark, name)))
     }
 
-    /// The statement that waits for locks which others hold, or leaves those rows out.
+    /// Chooses whether to wait for locked rows or skip them.
     pub fn held(self, wait: bool) -> Self {
         Self(self.0.replace("{held}", if wait { "" } else { "SKIP LOCKED" }))
     }
 
-    /// The statement with these columns of its table, in a place of its own: `of` is what their marks begin with.
+    /// Fills in the column placeholders whose names start with `of`.
     pub fn columns<'c>(self, of: &str, columns: impl Iterator<Item = &'c str>) -> Self {
         let columns: Vec<&str> = columns.collect();
         let list =
@@ -212,20 +210,21 @@ impl Written {
         Self(sql.replace(&format!("{{{of}changes}}"), &list(change)))
     }
 
-    /// The statement where event bodies are read from the table that has them (facts §1.8).
+    /// Fills in the table that stores event bodies (facts §1.8).
     pub fn bodies(self, capabilities: &Capabilities) -> Self {
         let inline = capabilities.column("wh_event_store", "event_data");
         Self(self.0.replace("{bodies}", if inline { "wh_event_store" } else { "wh_event_body" }))
     }
 
-    /// The statement, without its arguments.
     pub fn statement(&self) -> Statement<'_> {
         sqlx::query(AssertSqlSafe(self.0.as_str())).persistent(false)
     }
 }
 
-/// What a row gets in a column from its image. Read as a record, a JSON null is none, so that these columns, which always have a
-/// value, have it told from nothing; of a scope the image says which it is.
+/// The SQL expression for a column's value, taken from the row's image.
+///
+/// Reading JSON as a record turns JSON null into SQL NULL. NOT NULL columns get their JSON null back. For `scope`, the
+/// image records which of the two it was.
 fn value(column: &str) -> String {
     let name = quoted(column);
     match column {
@@ -235,7 +234,8 @@ fn value(column: &str) -> String {
     }
 }
 
-/// The change of a column, which stays as it is where the image does not have it. A body that is the same is not stored anew.
+/// The SQL assignment for a column. It keeps the current value if the image lacks the column, and does not rewrite an
+/// unchanged body.
 fn change(column: &str) -> String {
     let (name, value) = (quoted(column), value(column));
     let has = format!("given.image ? '{}'", column.replace('\'', "''"));
@@ -251,7 +251,7 @@ struct Key {
     key: String,
 }
 
-/// The columns that the before-images of all these items have.
+/// Finds the columns common to the before-images of these items.
 pub(in crate::store) async fn of_images(
     tx: &mut ReadTx<'_>,
     operation: Uuid,

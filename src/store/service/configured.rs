@@ -1,8 +1,7 @@
-//! Queries that stand in the configuration file: SQL of the operators' own, on tables that only their service has.
+//! Runs the operators' own SQL from the configuration file, on tables specific to their service.
 //!
-//! The one place where SQL does not come from a file of ours. Such a query is one statement, in a transaction that
-//! cannot write, under a time limit of its own; what it runs into is an error of that query. Only the effect of a repair
-//! writes.
+//! This is the only SQL that does not come from our files. Each query is a single statement in a read-only transaction
+//! with its own time limit, and errors are attributed to that query. Only the effect of a repair may write.
 
 use std::collections::BTreeMap;
 use std::error::Error as _;
@@ -17,20 +16,18 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::Refusal;
 use crate::store::postgres::read::ReadTx;
 
-/// A row: its columns by name, each value as text. A number keeps all of its digits, a time is as in JSON (RFC 3339,
-/// or `infinity`), a truth value `true` or `false`.
+/// A row as text values by column name. Numbers keep all their digits, times are formatted as in JSON (RFC 3339 or
+/// `infinity`), and booleans are `true` or `false`.
 pub type ConfiguredRow = BTreeMap<String, Option<String>>;
 
-/// A query of the configuration, and how far it may go.
+/// A configured query and its limits.
 #[derive(Clone, Copy, Debug)]
 pub struct ConfiguredQuery<'q> {
-    /// One SELECT (or VALUES, or WITH), `$1` and so on being the arguments, as text.
+    /// One SELECT, VALUES or WITH statement. Arguments are bound as text to `$1`, `$2` and so on.
     pub sql: &'q str,
-    /// The arguments.
     pub arguments: &'q [&'q str],
-    /// How many rows are read at most.
     pub limit: i64,
-    /// How long it may take; `None`: as long as any other statement.
+    /// `None` uses the normal statement timeout.
     pub timeout: Option<Duration>,
 }
 
@@ -39,11 +36,9 @@ struct Columns {
     columns: Json<ConfiguredRow>,
 }
 
-/// The rows of a query, in its order. `doing` completes "could not ..". After an error the transaction can do nothing
-/// more, so each query wants one of its own.
+/// Runs a query and returns its rows in order. `doing` completes "could not ..".
 ///
-/// # Errors
-/// What the server says to the query: what it cannot understand or may not read, a time limit passed.
+/// An error aborts the transaction, so give each query its own.
 pub async fn rows(
     tx: &mut ReadTx<'_>,
     doing: &str,
@@ -54,10 +49,7 @@ pub async fn rows(
     Ok(rows)
 }
 
-/// As [`rows`], each row given to `take` as it arrives, so that they are never in memory together.
-///
-/// # Errors
-/// As [`rows`].
+/// Like [`rows`], but streams each row to `take` instead of collecting them.
 pub async fn each(
     tx: &mut ReadTx<'_>,
     doing: &str,
@@ -75,12 +67,13 @@ pub async fn each(
     tx.each(doing, statement, |row: Columns| take(row.columns.0)).await
 }
 
-/// Why a change ends that has to know what a query of the configuration says. `unknown` completes "it is not known ..";
-/// `section`: where the query stands, as `[saga.checkout]`. Where the query itself is wrong, the configuration is.
+/// Builds the error for a change that depends on a failed query. An invalid query is a configuration error.
+///
+/// `unknown` completes "it is not known ..", and `section` locates the query, such as `[saga.checkout]`.
 pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
-    // Earlier chunks of a change of many may be committed, so that nothing is said of what was changed.
+    // Earlier chunks of a bulk change may be committed, so the message makes no claim about what changed.
     let message = format!("it is not known {unknown}");
-    if is_wrong(&error) {
+    if is_invalid_query(&error) {
         return Error::config(message)
             .because(error)
             .hint(format!("mend the query of {section} in the configuration file"));
@@ -94,8 +87,8 @@ pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
     told.because(error)
 }
 
-/// Whether no server would answer the query: it is no SQL, names what is not there, compares what cannot be compared, or writes.
-fn is_wrong(error: &Error) -> bool {
+/// Whether the query itself is at fault: a syntax error, an unknown name, a type mismatch or an attempt to write.
+fn is_invalid_query(error: &Error) -> bool {
     let code =
         error.source().and_then(|cause| cause.downcast_ref::<Refusal>()).map(|refusal| refusal.code.as_str());
     let wrong = |code: &str| {
@@ -105,10 +98,7 @@ fn is_wrong(error: &Error) -> bool {
     error.status() == ExitStatus::Config || code.is_some_and(wrong)
 }
 
-/// Runs the statement of a repair; gives how many rows it was about. It gets those of the arguments that it names, as text.
-///
-/// # Errors
-/// What the server says to it.
+/// Runs a repair statement and returns the number of affected rows. Only the arguments it refers to are bound, as text.
 pub(in crate::store) async fn effect(
     tx: &mut AuditedTx<'_>,
     sql: &str,
@@ -124,8 +114,8 @@ pub(in crate::store) async fn effect(
     tx.execute("make the repair", statement).await
 }
 
-/// One of our files, in which a query takes the place of what stands between `FROM (` and `) AS q`: on lines of its own,
-/// for it may end in a comment.
+/// Substitutes `query` for the text between `FROM (` and `) AS q` in `file`. The query goes on its own lines because it
+/// may end in a comment.
 pub(in crate::store) fn within(file: &'static str, query: &str) -> String {
     let query = query.trim_end().trim_end_matches(';');
     match file.split_once("FROM (").zip(file.rsplit_once(") AS q")) {

@@ -1,34 +1,33 @@
-//! Dead letters whole, with whatever columns the table has: out of it and into it. The database makes and reads their JSON,
-//! so that every digit and letter stays.
+//! Exports and imports complete dead letters, whatever columns the table has. The database writes and parses the JSON,
+//! so values are preserved exactly.
 
 use std::time::Duration;
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::{self, Seen, on_dead_letters};
+use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::{self, Admitted};
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// Most dead letters of a page.
-const MOST: i64 = 20_000;
-/// Dead letters of the first page, of whose size nothing is known.
-const FIRST: i64 = 1_000;
-/// Bytes of a page, but for the last dead letter on it.
-const BYTES: i64 = 8 * 1024 * 1024;
+/// The maximum number of dead letters per page.
+const MAX_PAGE_ROWS: i64 = 20_000;
+/// The number of dead letters on the first page, before their size is known.
+const FIRST_PAGE_ROWS: i64 = 1_000;
+/// The size limit of a page. The last dead letter may exceed it.
+const PAGE_BYTES: i64 = 8 * 1024 * 1024;
 
-/// How dead letters are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
-    /// One JSON object a line.
+    /// One JSON object per line.
     Ndjson,
-    /// RFC 4180, without the heading. Nothing is an empty field, an empty text one in quotes.
+    /// RFC 4180 without the header. NULL is an empty field, and an empty string is quoted.
     Csv,
 }
 
-/// Where an export stands.
+/// The position of an export.
 #[derive(Clone, Copy, Debug)]
 pub struct Place {
     after: Option<Uuid>,
@@ -37,16 +36,14 @@ pub struct Place {
 
 impl Default for Place {
     fn default() -> Self {
-        Self { after: None, limit: FIRST }
+        Self { after: None, limit: FIRST_PAGE_ROWS }
     }
 }
 
 /// The next dead letters of an export.
 #[derive(Clone, Debug, Default)]
 pub struct Page {
-    /// As they are written.
     pub text: String,
-    /// How many they are.
     pub count: u64,
     /// Where the next page begins; `None` when this was the last.
     pub next: Option<Place>,
@@ -67,30 +64,22 @@ struct Fields {
 /// A column of wh_dead_letters.
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct ColumnName {
-    /// Its name.
     pub name: String,
-    /// Whether it has to have a value.
     pub required: bool,
-    /// Whether its text in csv is JSON.
+    /// Whether its CSV field contains JSON.
     pub is_json: bool,
     /// Whether it holds text, which may be empty.
     pub is_text: bool,
     /// Whether it holds times with their offset.
     pub is_time: bool,
-    /// Whether it holds whole numbers.
     pub is_number: bool,
 }
 
-/// The columns of wh_dead_letters, in their order.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
 pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<ColumnName>> {
     tx.capabilities().require_dead_letters()?;
     tx.rows("look at the columns", statement(sql!("service/dead_letters/columns.sql"))).await
 }
 
-/// A line of csv.
 pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mut String) {
     for (position, field) in fields.into_iter().enumerate() {
         if position > 0 {
@@ -113,10 +102,7 @@ pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mu
     text.push_str("\r\n");
 }
 
-/// What an export with this filter goes by to its end.
-///
-/// # Errors
-/// What the database runs into.
+/// Evaluates the filter's signatures and verdicts once for the whole export.
 pub async fn admitted(tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<Admitted> {
     tx.capabilities().require_dead_letters()?;
     Ok(judged::dead_letters(tx, filter, false).await?.0)
@@ -127,10 +113,8 @@ struct Count {
     count: i64,
 }
 
-/// How many dead letters an export comes to, as far as it is known when it begins. The parameters are those of [`page`].
-///
-/// # Errors
-/// As there; timeout (10) where counting takes longer than two seconds.
+/// Counts the dead letters at the start of an export. Takes the same parameters as [`page`], and times out after two
+/// seconds.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -143,17 +127,14 @@ pub async fn count(
         on_dead_letters!("service/dead_letters/count.sql"),
         filter,
         admitted,
-        Seen::by(tx),
+        FilterContext::by(tx),
     );
     let counted: Count = tx.row("count the dead letters", count.bind(only.map(<[Uuid]>::to_vec))).await?;
     Ok(counted.count.unsigned_abs())
 }
 
-/// The dead letters from `place` on that pass the filter, oldest first, as many as have room on a page. `only`: these of them.
-/// `admitted`: as [`admitted`] gave it.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
+/// Reads one page of matching dead letters from `place` on, oldest first. `only` restricts them by id, and `admitted`
+/// comes from [`admitted`].
 pub async fn page(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -167,10 +148,10 @@ pub async fn page(
         Form::Ndjson => on_dead_letters!("service/dead_letters/export.sql"),
         Form::Csv => on_dead_letters!("service/dead_letters/export_csv.sql"),
     };
-    let rows = filters::dead_letters(sql, filter, admitted, Seen::by(tx))
+    let rows = filters::dead_letters(sql, filter, admitted, FilterContext::by(tx))
         .bind(place.after)
         .bind(place.limit)
-        .bind(BYTES)
+        .bind(PAGE_BYTES)
         .bind(only.map(<[Uuid]>::to_vec));
     let (mut page, mut bytes, mut last) = (Page::default(), 0, None);
     let doing = "read the dead letters";
@@ -200,38 +181,31 @@ pub async fn page(
     Ok(page)
 }
 
-/// How many dead letters the next page asks for, by the size of those of this one: a few more than have room, for the
-/// server makes the text of every row that it is asked for.
+/// Estimates the next page's row limit from this page's row sizes. It asks for only a few more than fit, because the
+/// server serializes every requested row.
 fn next_limit(seen: i64, bytes: usize) -> i64 {
     let size = i64::try_from(bytes).unwrap_or(i64::MAX) / seen.max(1);
-    let room = BYTES / size.max(1);
-    (room + room / 32 + 1).min(MOST)
+    let room = PAGE_BYTES / size.max(1);
+    (room + room / 32 + 1).min(MAX_PAGE_ROWS)
 }
 
-/// A dead letter that is to come in, beside what is there.
+/// A dead letter to import, compared with the table's contents.
 #[derive(Clone, Debug, FromRow)]
 pub struct Arrival {
-    /// Its id.
     pub dead_letter_id: Uuid,
-    /// Where its message came from.
     pub source_table: String,
-    /// Its message.
     pub source_id: Uuid,
-    /// Its stream.
     pub stream_id: Option<Uuid>,
     /// Neither recovered nor given up.
     pub open: bool,
-    /// Whether the table has one with its id.
+    /// Whether a dead letter with this id already exists.
     pub there: bool,
-    /// Whether that one is the same, but for what operators and recovery change.
+    /// Whether the existing one is identical, ignoring columns that operators and recovery change.
     pub same: bool,
 }
 
-/// Dead letters as an export wrote them, held against what is there; for one that the table cannot hold, why. One entry a
-/// line, in their order.
-///
-/// # Errors
-/// Schema (7) where the service keeps none; what the database runs into.
+/// Compares exported dead letters with the table. Returns one entry per line, in order: the comparison, or the reason
+/// why the table cannot store the line.
 pub async fn arrivals(
     tx: &mut ReadTx<'_>,
     lines: &[String],
@@ -240,7 +214,7 @@ pub async fn arrivals(
     if let Some(all) = try_arrivals(tx, lines).await? {
         return Ok(all.into_iter().map(Ok).collect());
     }
-    // One of them cannot be read; which, the server tells only of one alone.
+    // The server does not say which line is invalid, so try them one at a time.
     let mut each = Vec::with_capacity(lines.len());
     for line in lines {
         let one = try_arrivals(tx, std::slice::from_ref(line)).await?.and_then(|mut one| one.pop());
@@ -249,7 +223,7 @@ pub async fn arrivals(
     Ok(each)
 }
 
-/// `None` where the server cannot read one of them.
+/// Returns `None` if the server cannot parse one of the lines.
 async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
     let doing = "compare with what is there";
     tx.control(doing, "SAVEPOINT lines").await?;
@@ -272,18 +246,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nothing_and_an_empty_text_are_told_apart_in_csv() {
+    fn csv_distinguishes_null_from_an_empty_string() {
         let mut text = String::new();
         csv_line([None, Some(""), Some("a"), Some("b,\"c\"\nd"), None], &mut text);
         assert_eq!(text, ",\"\",a,\"b,\"\"c\"\"\nd\",\r\n");
     }
 
     #[test]
-    fn a_page_asks_for_hardly_more_than_has_room_and_for_one_at_the_least() {
-        let room = BYTES / 1_000;
+    fn the_page_limit_is_just_above_what_fits_and_at_least_one() {
+        let room = PAGE_BYTES / 1_000;
         let asked = next_limit(5_000, 5_000 * 1_000);
         assert!(asked > room && asked < room + room / 16, "{asked} of {room}");
         assert_eq!(next_limit(1, 1_000_000_000), 1);
-        assert_eq!(next_limit(10, 10), MOST);
+        assert_eq!(next_limit(10, 10), MAX_PAGE_ROWS);
     }
 }

@@ -1,9 +1,9 @@
-//! Dead letters counted by what they have in common.
+//! Counts dead letters by a chosen attribute.
 
 use sqlx::FromRow;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, Seen, on_dead_letters};
+use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
@@ -12,22 +12,19 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, read};
 
-/// What dead letters are counted by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CountBy {
     /// failure_reason, as its number.
     Reason,
-    /// Message type.
     Type,
     /// recovery_status, as its number.
     Status,
     /// Build of the service.
     Generation,
-    /// The group of age, as `width_bucket` numbers it.
+    /// The age bucket, as numbered by `width_bucket`.
     Age,
-    /// Stream.
     Stream,
-    /// Nothing but the error text.
+    /// The error text alone.
     Error,
 }
 
@@ -45,32 +42,27 @@ impl CountBy {
     }
 }
 
-/// Dead letters that have the key in common, and the error text where that was asked for.
+/// Dead letters with the same key and, if requested, the same error text.
 #[derive(Clone, Debug, FromRow)]
 pub struct Counted {
-    /// What they were counted by.
     pub key: Option<String>,
-    /// Their error, its first characters.
+    /// The start of the error text.
     pub error: Option<String>,
-    /// How many.
     pub count: i64,
-    /// How many of them wait for a person: nobody has decided, and the service does not put them back by itself.
+    /// How many need a person: they are undecided, and the service will not recover them.
     pub needs_you: i64,
-    /// When the first died.
     pub oldest: Option<Instant>,
-    /// When the last died.
     pub newest: Option<Instant>,
-    /// How many groups there are, given or not.
+    /// The number of groups, including those beyond the limit.
     pub groups: i64,
-    /// How many dead letters were counted in all of them.
+    /// The number of dead letters in all groups.
     pub total: i64,
 }
 
-/// Counts the dead letters that pass the filter. `take` gets one group at a time, so that memory does not grow with the
-/// number of error texts; by error the groups have one error text each. `limit`: only so many groups, those with the most; all when they have one error text each.
+/// Counts the matching dead letters, streaming groups to `take` so that memory does not grow with the number of error
+/// texts.
 ///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
+/// `limit` keeps the largest groups. Counting by error yields one group per error text and ignores the limit.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -82,7 +74,7 @@ pub async fn count(
     tx.capabilities().require_dead_letters()?;
     let with_errors = by == CountBy::Error;
     let sql = on_dead_letters!("service/dead_letters/needs_you.sql", "service/dead_letters/histogram.sql");
-    // Error texts are too many for an answer that comes as a whole, and ages need their bounds.
+    // The inline query cannot serve error texts, which are too many to buffer, or ages, which need bucket bounds.
     if !with_errors
         && by != CountBy::Age
         && !filter.messages.is_judged()
@@ -99,7 +91,7 @@ pub async fn count(
         return Ok(());
     }
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    let count = filters::dead_letters(sql, filter, &admitted, Seen::by(tx))
+    let count = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
         .bind(tx.capabilities().recovery().follows_message)
         .bind(recoveries())
         .bind(by.word())

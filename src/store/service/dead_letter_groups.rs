@@ -1,7 +1,7 @@
-//! Dead letters by the signature of their error.
+//! Groups dead letters by error signature.
 //!
-//! Signatures are made here, once a text; all else is the database's work, so that neither rows nor texts are ever in
-//! memory together.
+//! Signatures are computed here, once per distinct text. The database does the rest, so we never hold all rows or all
+//! texts in memory.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -9,7 +9,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, Seen, on_dead_letters};
+use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::{self, Admitted};
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::judgement::Verdict;
@@ -22,40 +22,35 @@ use crate::store::postgres::read::{ReadTx, statement};
 /// Dead letters that died of the same error.
 #[derive(Clone, Debug)]
 pub struct Group {
-    /// The signature of their error; `None` where the error says nothing.
+    /// `None` if the error text is uninformative.
     pub signature: Option<ErrorSignature>,
-    /// How many pass the filter.
     pub count: i64,
-    /// How many of them wait for a person: nobody has decided, and the service does not put them back by itself.
+    /// How many need a person: they are undecided, and the service will not recover them.
     pub needs_you: i64,
-    /// Of how many streams they are.
     pub streams: i64,
-    /// When the first of them died.
     pub oldest: Instant,
-    /// When the last of them died.
     pub newest: Instant,
-    /// The generation under which the error first came up, in any dead letter.
+    /// The generation in which the error first appeared, ignoring the filter.
     pub new_in: Option<String>,
-    /// Whether no other generation came up later than that one.
+    /// Whether `new_in` is the latest generation.
     pub is_new: bool,
-    /// The last of them.
+    /// The newest dead letter in the group.
     pub sample_id: Uuid,
-    /// Its error, the first characters.
+    /// The start of the sample's error text.
     pub error: Option<String>,
-    /// The service's own fingerprints of their errors, ten at the most.
+    /// Up to ten of the service's own error fingerprints.
     pub fingerprints: Vec<String>,
-    /// How many of them have which verdict, the most frequent first; none where that was not asked for.
+    /// Counts by verdict, most frequent first. Empty unless requested.
     pub verdicts: Vec<(Verdict, i64)>,
 }
 
 /// The groups with the most dead letters.
 #[derive(Clone, Debug, Default)]
 pub struct Groups {
-    /// They.
     pub groups: Vec<Group>,
-    /// How many groups there are.
+    /// The number of groups, including those beyond the limit.
     pub group_count: i64,
-    /// How many dead letters there are in all of them.
+    /// The number of dead letters in all groups.
     pub total: i64,
 }
 
@@ -92,15 +87,15 @@ struct GroupRow {
     total: i64,
 }
 
-/// What is known of a signature from all dead letters, whether or not they pass the filter.
-struct Known {
+/// The first appearance of a signature, ignoring the filter.
+struct FirstAppearance {
     number: i32,
     first_at: Instant,
     new_in: String,
 }
 
-/// What the errors that pass the filter have in their texts: their types, to be searched with LIKE. `None`: all texts
-/// have to be read, for the filter narrows nothing, or an error says no type.
+/// Returns LIKE patterns for the error types that pass the filter. `None` means that all texts must be read, because
+/// the filter is empty or an error names no type.
 async fn types_that_pass(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -113,7 +108,7 @@ async fn types_that_pass(
         on_dead_letters!("service/dead_letters/error_texts.sql"),
         filter,
         admitted,
-        Seen::by(tx),
+        FilterContext::by(tx),
     );
     let (mut types, mut all) = (BTreeSet::new(), true);
     tx.each("look at the errors", texts.bind(ERROR_TEXT), |row: Text| match exception_type(&row.text) {
@@ -124,11 +119,7 @@ async fn types_that_pass(
     Ok(all.then(|| types.into_iter().collect()))
 }
 
-/// The dead letters that pass the filter by the signature of their error, the `limit` greatest groups. `with_verdicts`:
-/// with how many of each have which verdict.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
+/// Groups the matching dead letters by error signature and returns the `limit` largest groups.
 pub async fn groups(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -137,10 +128,10 @@ pub async fn groups(
 ) -> Result<Groups> {
     tx.capabilities().require_dead_letters()?;
     let (admitted, mut verdicts) = judged::dead_letters(tx, filter, with_verdicts).await?;
-    let mut known: HashMap<Option<ErrorSignature>, Known> = HashMap::new();
-    // A text comes once for each generation that it came up in.
+    let mut known: HashMap<Option<ErrorSignature>, FirstAppearance> = HashMap::new();
+    // A text is returned once for each generation it appeared in.
     let mut numbers: BTreeMap<i64, i32> = BTreeMap::new();
-    // A filter may leave out where an error first came up, so this looks at all dead letters that may have it.
+    // The filter may exclude an error's first appearance, so search all dead letters that could have the error.
     let types = types_that_pass(tx, filter, &admitted).await?;
     let narrowed = types.is_some();
     let mut generations: BTreeMap<String, Instant> = BTreeMap::new();
@@ -150,7 +141,7 @@ pub async fn groups(
         *first = row.first_at.min(*first);
         let found = row.text.as_deref().and_then(signature);
         let number = i32::try_from(known.len()).unwrap_or(i32::MAX);
-        let group = known.entry(found).or_insert_with(|| Known {
+        let group = known.entry(found).or_insert_with(|| FirstAppearance {
             number,
             first_at: row.first_at,
             new_in: row.generation.clone(),
@@ -175,7 +166,7 @@ pub async fn groups(
 
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = numbers.into_iter().unzip();
     let sql = on_dead_letters!("service/dead_letters/needs_you.sql", "service/dead_letters/groups.sql");
-    let groups = filters::dead_letters(sql, filter, &admitted, Seen::by(tx))
+    let groups = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
         .bind(tx.capabilities().recovery().follows_message)
         .bind(recoveries())
         .bind(hashes)
@@ -205,7 +196,7 @@ pub async fn groups(
     Ok(found)
 }
 
-/// Those that pass, the most frequent first.
+/// Returns the verdicts that pass the filter, most frequent first.
 fn admitted_verdicts(filter: &MessageFilter, counts: Option<BTreeMap<Verdict, i64>>) -> Vec<(Verdict, i64)> {
     let counts = counts.unwrap_or_default().into_iter();
     let mut counts: Vec<(Verdict, i64)> =

@@ -1,5 +1,4 @@
-//! The dead letters of a service in numbers, all from one look at the table: where they stand, why and when they died, and
-//! which of them wait for somebody.
+//! Dead letter totals from a single scan: by status, reason and time, and how many need a person.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -16,16 +15,16 @@ use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
 
-/// How many hours back they are counted one by one.
+/// How many hours the hourly counts cover.
 pub const HOURS: usize = 24;
 
-/// Dead letters that are alike in what decides about them.
+/// Dead letters that share all attributes that determine what happens to them next.
 #[derive(Clone, Copy, Debug)]
-struct Alike {
+struct Bucket {
     status: RecoveryStatus,
     reason: FailureReason,
     next: Next,
-    /// The service puts them back at its next scan after the time that [`Next`] has.
+    /// Whether the service recovers them at its first scan after the time in [`Next`].
     comes_back: bool,
     hours_ago: Option<usize>,
     count: i64,
@@ -33,40 +32,32 @@ struct Alike {
     newest: Instant,
 }
 
-/// Dead letters that stand at the same point.
 #[derive(Clone, Copy, Debug)]
 pub struct StatusCount {
-    /// Where they stand.
     pub status: RecoveryStatus,
-    /// How many.
     pub count: i64,
-    /// When the oldest died.
     pub oldest: Instant,
-    /// When the newest died.
     pub newest: Instant,
 }
 
-/// The dead letters of a service, counted.
 #[derive(Clone, Debug)]
 pub struct DeadLetterTotals {
-    alike: Vec<Alike>,
+    buckets: Vec<Bucket>,
     rules: RecoveryRules,
 }
 
-/// Counts the dead letters; `within`: only those that died so recently; `by_hour`: so that [`DeadLetterTotals::by_hour`] knows them.
-///
-/// # Errors
-/// Schema (7) where the service keeps none; what the database runs into.
+/// Counts the dead letters, optionally only those that died `within` a recent period. Set `by_hour` to use
+/// [`DeadLetterTotals::by_hour`].
 pub async fn count(tx: &mut ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Result<DeadLetterTotals> {
     const DOING: &str = "count the dead letters";
     tx.capabilities().require_dead_letters()?;
     let [rows] = tx.batch(DOING, [ask(tx, within, by_hour)]).await?;
     let rules = tx.capabilities().recovery();
-    let alike = read::<Line>(DOING, &rows)?.into_iter().map(|line| line.judged(rules)).collect();
-    Ok(DeadLetterTotals { alike, rules })
+    let buckets = read::<BucketRow>(DOING, &rows)?.into_iter().map(|line| line.judged(rules)).collect();
+    Ok(DeadLetterTotals { buckets, rules })
 }
 
-/// The question of [`count`].
+/// The query behind [`count`], for batching.
 pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Inline {
     if !tx.capabilities().dead_letters() {
         return Inline::new("");
@@ -80,10 +71,9 @@ pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Inline {
 }
 
 impl DeadLetterTotals {
-    /// By where they stand.
     pub fn by_status(&self) -> Vec<StatusCount> {
         let mut counts: BTreeMap<RecoveryStatus, StatusCount> = BTreeMap::new();
-        for Alike { status, count, oldest, newest, .. } in self.alike.iter().copied() {
+        for Bucket { status, count, oldest, newest, .. } in self.buckets.iter().copied() {
             counts
                 .entry(status)
                 .and_modify(|known| {
@@ -96,43 +86,44 @@ impl DeadLetterTotals {
         counts.into_values().collect()
     }
 
-    /// Those that are neither recovered nor given up, nor wait in their queues again, by why they died; most first.
+    /// Counts by failure reason, largest first. Excludes dead letters that are recovered, given up or back in their
+    /// queues.
     pub fn unrecovered_by_reason(&self) -> Vec<(FailureReason, i64)> {
         let mut counts: BTreeMap<FailureReason, i64> = BTreeMap::new();
         let statuses = unrecovered(self.rules);
-        for alike in self.alike.iter().filter(|alike| statuses.contains(&alike.status)) {
-            *counts.entry(alike.reason).or_default() += alike.count;
+        for bucket in self.buckets.iter().filter(|bucket| statuses.contains(&bucket.status)) {
+            *counts.entry(bucket.reason).or_default() += bucket.count;
         }
         let mut counts: Vec<_> = counts.into_iter().collect();
         counts.sort_by_key(|(reason, count)| (std::cmp::Reverse(*count), *reason));
         counts
     }
 
-    /// Those about which nobody has decided: what `--status undecided` finds.
+    /// Counts what `--status undecided` finds.
     pub fn undecided(&self) -> i64 {
-        self.sum(|alike| is_undecided(alike.next))
+        self.sum(|bucket| is_undecided(bucket.next))
     }
 
-    /// Those of them that died for this reason.
     pub fn undecided_of(&self, reason: FailureReason) -> i64 {
-        self.sum(|alike| is_undecided(alike.next) && alike.reason == reason)
+        self.sum(|bucket| is_undecided(bucket.next) && bucket.reason == reason)
     }
 
-    /// Those of them that the service puts back by itself, and when it comes to the next.
+    /// How many undecided dead letters the service will recover by itself, and when the next is due.
     pub fn coming_back(&self) -> (i64, Option<Instant>) {
-        let due = self.alike.iter().filter(|alike| alike.comes_back).filter_map(|alike| match alike.next {
-            Next::Service(at) => at,
-            _ => None,
-        });
-        (self.sum(|alike| alike.comes_back), due.min())
+        let due =
+            self.buckets.iter().filter(|bucket| bucket.comes_back).filter_map(|bucket| match bucket.next {
+                Next::Service(at) => at,
+                _ => None,
+            });
+        (self.sum(|bucket| bucket.comes_back), due.min())
     }
 
     /// How many died in each of the last [`HOURS`] hours, the oldest first.
     pub fn by_hour(&self) -> [i64; HOURS] {
         let mut hours = [0; HOURS];
-        for alike in &self.alike {
-            if let Some(hour) = alike.hours_ago.and_then(|ago| hours.get_mut(HOURS.checked_sub(ago + 1)?)) {
-                *hour += alike.count;
+        for bucket in &self.buckets {
+            if let Some(hour) = bucket.hours_ago.and_then(|ago| hours.get_mut(HOURS.checked_sub(ago + 1)?)) {
+                *hour += bucket.count;
             }
         }
         hours
@@ -140,15 +131,15 @@ impl DeadLetterTotals {
 
     /// When the last one died.
     pub fn last(&self) -> Option<Instant> {
-        self.alike.iter().map(|alike| alike.newest).max()
+        self.buckets.iter().map(|bucket| bucket.newest).max()
     }
 
-    fn sum(&self, which: impl Fn(&Alike) -> bool) -> i64 {
-        self.alike.iter().filter(|alike| which(alike)).map(|alike| alike.count).sum()
+    fn sum(&self, which: impl Fn(&Bucket) -> bool) -> i64 {
+        self.buckets.iter().filter(|bucket| which(bucket)).map(|bucket| bucket.count).sum()
     }
 }
 
-/// The statuses of dead letters that are neither recovered nor given up, nor wait in their queues again.
+/// The statuses of dead letters that are not recovered, given up or back in their queues.
 pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
     let mut statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::HELD];
     if !rules.follows_message {
@@ -162,7 +153,7 @@ pub fn is_undecided(next: Next) -> bool {
     !matches!(next, Next::Held | Next::GivenUp | Next::InQueue | Next::Done)
 }
 
-struct Line {
+struct BucketRow {
     status: RecoveryStatus,
     disposition: Disposition,
     recovered: bool,
@@ -176,7 +167,7 @@ struct Line {
     due_at: Instant,
 }
 
-impl FromRow<'_, PgRow> for Line {
+impl FromRow<'_, PgRow> for BucketRow {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {
             status: RecoveryStatus::from_i32(row.try_get("recovery_status")?),
@@ -194,13 +185,13 @@ impl FromRow<'_, PgRow> for Line {
     }
 }
 
-impl Line {
-    fn judged(self, rules: RecoveryRules) -> Alike {
+impl BucketRow {
+    fn judged(self, rules: RecoveryRules) -> Bucket {
         let stands = (self.status, self.disposition, self.recovered);
         let next = Next::of(stands, &self.source_table, Some(self.due_at), rules);
         let step = next_step(self.reason, self.recovery_attempts);
         let comes_back = matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
-        Alike {
+        Bucket {
             status: self.status,
             reason: self.reason,
             next,

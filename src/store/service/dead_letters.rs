@@ -7,7 +7,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::filters::{self, Seen, on_dead_letters};
+use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::Admitted;
 use super::writes::rows;
 use crate::domain::dead_letter::DeadLetter;
@@ -20,15 +20,12 @@ use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{Decoded, ReadTx, Unreadable, read_each, statement};
 
-/// Error text that a list needs, in characters; enough for the error signature as well.
+/// How many characters of the error text a list reads. This is enough for the error signature too.
 pub(in crate::store) const ERROR_TEXT: i32 = 4_000;
-/// The column that tells which dead letter cannot be read.
+/// The column that identifies an unreadable dead letter.
 const DEAD_LETTER: &str = "dead_letter_id";
 
-/// The dead letters that pass the filter (its signatures and verdicts apart), in the order of time.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
+/// Lists the matching dead letters by time. The filter's signatures and verdicts are not applied.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -49,7 +46,7 @@ pub async fn list(
         let [rows] = tx.batch(doing, [first.nulls(1).flag(false).int(limit).int(ERROR_TEXT)]).await?;
         return read_each(doing, DEAD_LETTER, &rows);
     }
-    let list = filters::dead_letters(sql, filter, &Admitted::ANY, Seen::by(tx))
+    let list = filters::dead_letters(sql, filter, &Admitted::ANY, FilterContext::by(tx))
         .bind(after.map(|(id, _)| id))
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
         .bind(limit)
@@ -57,29 +54,26 @@ pub async fn list(
     tx.decoded(doing, DEAD_LETTER, list).await
 }
 
-/// A dead letter that an id names, with what decides whether it may run again.
+/// A dead letter with the facts that decide whether it may run again.
 #[derive(Clone, Debug)]
-pub struct Found {
-    /// The dead letter.
+pub struct ResolvedLetter {
     pub letter: DeadLetter,
-    /// The schedule whose occurrence it is, where that must run at most once.
+    /// The schedule, if this is an occurrence that must run at most once.
     pub at_most_once: Option<String>,
-    /// Its message was parked when it died, and the service's recovery keeps that (facts §3.1).
+    /// Whether the message was parked when it died. The service's recovery preserves that (facts §3.1).
     pub parked: bool,
 }
 
-impl AsRef<Found> for Found {
+impl AsRef<ResolvedLetter> for ResolvedLetter {
     fn as_ref(&self) -> &Self {
         self
     }
 }
 
-/// A dead letter that cannot be read. What it is about can be.
+/// The identity of a dead letter that cannot be decoded.
 #[derive(Clone, Debug)]
 pub struct UnreadableLetter {
-    /// Its id.
     pub dead_letter_id: Uuid,
-    /// The message.
     pub source_id: Uuid,
     /// The table that the message came from, as stored.
     pub source_table: String,
@@ -88,8 +82,8 @@ pub struct UnreadableLetter {
 }
 
 impl UnreadableLetter {
-    fn of(about: About, odd: Unreadable) -> Self {
-        let About { source_id, source_table } = about;
+    fn of(about: LetterSource, odd: Unreadable) -> Self {
+        let LetterSource { source_id, source_table } = about;
         Self { dead_letter_id: odd.id, source_id, source_table, why: odd.why }
     }
 
@@ -100,28 +94,23 @@ impl UnreadableLetter {
 }
 
 #[derive(FromRow)]
-struct About {
+struct LetterSource {
     source_id: Uuid,
     source_table: String,
 }
 
-/// What an id names.
+/// The dead letters that one id refers to.
 #[derive(Clone, Debug, Default)]
-pub struct Named {
-    /// The dead letters, newest first.
-    pub found: Vec<Found>,
-    /// Those that cannot be read.
+pub struct LetterMatches {
+    /// Newest first.
+    pub found: Vec<ResolvedLetter>,
     pub unreadable: Vec<UnreadableLetter>,
 }
 
-/// The dead letters that ids name: the one with that id, or else all of the message with that id, newest
-/// first.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
-pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Named>> {
+/// Looks up each id as a dead letter id, or else as a message id, which yields all dead letters of that message.
+pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, LetterMatches>> {
     tx.capabilities().require_dead_letters()?;
-    let mut named: BTreeMap<Uuid, Named> = BTreeMap::new();
+    let mut named: BTreeMap<Uuid, LetterMatches> = BTreeMap::new();
     let by_id = statement(sql!("service/dead_letters/by_id.sql")).bind(ids.to_vec()).bind(ERROR_TEXT);
     add_named(&mut named, tx.keyed("find the dead letters", DEAD_LETTER, by_id).await?);
     let messages: Vec<Uuid> = ids.iter().copied().filter(|id| !named.contains_key(id)).collect();
@@ -134,7 +123,10 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, N
     Ok(named)
 }
 
-fn add_named(named: &mut BTreeMap<Uuid, Named>, rows: Vec<(NamedAbout, Decoded<Found>)>) {
+fn add_named(
+    named: &mut BTreeMap<Uuid, LetterMatches>,
+    rows: Vec<(RequestedSource, Decoded<ResolvedLetter>)>,
+) {
     for (key, row) in rows {
         let named = named.entry(key.named).or_default();
         match row {
@@ -145,17 +137,14 @@ fn add_named(named: &mut BTreeMap<Uuid, Named>, rows: Vec<(NamedAbout, Decoded<F
 }
 
 #[derive(FromRow)]
-struct NamedAbout {
+struct RequestedSource {
     named: Uuid,
     #[sqlx(flatten)]
-    about: About,
+    about: LetterSource,
 }
 
-/// The dead letters that ids mean, as their own or as message ids, and all others of their messages, without their error
-/// texts; apart, those that cannot be read.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
+/// Finds all dead letters of the messages that these dead letter or message ids refer to, without error texts.
+/// Unreadable ones are returned separately.
 pub async fn of_same_messages(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -174,7 +163,7 @@ pub async fn of_same_messages(
     Ok((letters, unreadable))
 }
 
-/// Those of these dead letters whose message is in the table that they would be put back into.
+/// Finds the dead letters whose message is already in the table that they would return to.
 pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     if ids.is_empty() {
         return Ok(BTreeSet::new());
@@ -189,11 +178,8 @@ struct PutBack {
     in_work: bool,
 }
 
-/// Those of these dead letters whose messages the service put back before, since it keeps the two linked: whether the message
-/// still waits or runs. Where it does not, it has probably run.
-///
-/// # Errors
-/// What the database runs into.
+/// For each dead letter that the service has put back before, returns whether the message is still waiting or running.
+/// If not, it has probably run. This only works since the service began linking the two.
 pub async fn put_back_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, bool>> {
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
@@ -203,14 +189,13 @@ pub async fn put_back_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
 
-/// Locks dead letters in the order of their streams. `wait`: for as long as the lock timeout allows;
-/// otherwise rows that others hold are left out. Gives the ids that are locked now.
+/// Locks dead letters in stream order and returns the locked ids. With `wait`, it waits up to the lock timeout;
+/// otherwise it skips locked rows.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BTreeSet<Uuid>> {
     rows::lock(tx, "lock the dead letters", "wh_dead_letters", ids, wait).await
 }
 
-/// Keeps dead letters as they are now, whole, as the before-images of items; one entry an item: its
-/// ordinal, the dead letter, and the name of the table that the message came from.
+/// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a source table name.
 pub async fn record_before(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
     let record = statement(sql!("service/dead_letters/record.sql"))
         .bind(tx.operation_id())
@@ -220,7 +205,7 @@ pub async fn record_before(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]
     tx.execute("record the dead letters as they were", record).await.map(drop)
 }
 
-impl FromRow<'_, PgRow> for Found {
+impl FromRow<'_, PgRow> for ResolvedLetter {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let schedule: Option<Value> = row.try_get("schedule")?;
         let at_most_once = schedule.as_ref().and_then(message::at_most_once);

@@ -1,11 +1,11 @@
-//! What `doctor` asks the database: the server and the session, functions, indexes, rows that should not be.
+//! The queries behind `doctor`: server, session, functions, indexes and inconsistent rows.
 
 use std::collections::BTreeSet;
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::index_advice::{Index, WANTED, Wanted};
+use crate::domain::index_advice::{Index, RecommendedIndex, WANTED};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
@@ -13,33 +13,28 @@ use crate::store::postgres::read::{ReadTx, statement};
 /// The server and the session.
 #[derive(Clone, Debug, FromRow)]
 pub struct Server {
-    /// As the server says it.
     pub version: String,
     /// 150014 for 15.14.
     pub version_number: i32,
-    /// Whether the session is encrypted.
     pub tls: bool,
     /// TLSv1.3, ..
     pub tls_version: Option<String>,
-    /// The cipher.
     pub tls_cipher: Option<String>,
     /// Over a Unix socket.
     pub local: bool,
     /// The role that the session acts as.
     pub role: String,
-    /// Whether it is a superuser.
     pub superuser: bool,
     /// A standby.
     pub in_recovery: bool,
     /// Whether transactions of this session refuse changes by default.
     pub read_only: bool,
-    /// Whether the sessions of other roles are seen.
+    /// Whether this role can see the sessions of other roles.
     pub sees_sessions: bool,
     /// The server's clock when it answered.
     pub clock: Instant,
 }
 
-/// The server and the session.
 pub async fn server(tx: &mut ReadTx<'_>) -> Result<Server> {
     tx.row("ask the server about itself", statement(sql!("service/doctor/server.sql"))).await
 }
@@ -47,13 +42,11 @@ pub async fn server(tx: &mut ReadTx<'_>) -> Result<Server> {
 /// A function of the service with the arguments of each overload.
 #[derive(Clone, Debug, FromRow)]
 pub struct Function {
-    /// Its name.
     pub name: String,
-    /// The arguments of each overload.
     pub overloads: Vec<String>,
 }
 
-/// Functions that commands call, or that functions which they call do (facts §3).
+/// Functions that commands call, directly or indirectly (facts §3).
 const CALLED: [&str; 14] = [
     "_notify_debounced",
     "calculate_instance_rank",
@@ -71,7 +64,7 @@ const CALLED: [&str; 14] = [
     "schedule_next_dead_letter_attempt",
 ];
 
-/// Functions without which changes of dead letters do not work.
+/// Functions required for changing dead letters.
 pub const REQUIRED: [&str; 5] = [
     "compute_partition",
     "mark_dead_letter_holding",
@@ -80,7 +73,7 @@ pub const REQUIRED: [&str; 5] = [
     "schedule_next_dead_letter_attempt",
 ];
 
-/// The service's functions that are there, with their overloads.
+/// Lists the service's existing functions with their overloads.
 pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
     let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
     let functions = statement(sql!("service/doctor/functions.sql"))
@@ -90,17 +83,16 @@ pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
     tx.rows("look at the service's functions", functions).await
 }
 
-/// What is to be said about the indexes.
 #[derive(Clone, Debug, Default)]
 pub struct Indexes {
-    /// Indexes that queries miss, each with its table's quoted name.
-    pub missing: Vec<(Wanted, String)>,
-    /// Indexes that a failed build left behind; they cost and serve nobody.
+    /// Missing indexes that our queries would use, each with its table's quoted name.
+    pub missing: Vec<(RecommendedIndex, String)>,
+    /// Indexes left by a failed build. They have a cost but are never used.
     pub invalid: Vec<String>,
 }
 
 #[derive(FromRow)]
-struct Found {
+struct IndexRow {
     table: String,
     relation: String,
     index: Option<String>,
@@ -109,14 +101,14 @@ struct Found {
     valid: bool,
 }
 
-/// Compares the indexes with what the queries want.
+/// Compares the existing indexes with those that our queries need.
 pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
-    let wanted: Vec<Wanted> = WANTED.into_iter().filter(|wanted| is_wanted(tx, wanted)).collect();
+    let wanted: Vec<RecommendedIndex> = WANTED.into_iter().filter(|wanted| is_wanted(tx, wanted)).collect();
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
     let indexes = statement(sql!("service/doctor/indexes.sql")).bind(tables);
-    let found: Vec<Found> = tx.rows("look at the indexes", indexes).await?;
-    let serves = |wanted: &Wanted| {
+    let found: Vec<IndexRow> = tx.rows("look at the indexes", indexes).await?;
+    let serves = |wanted: &RecommendedIndex| {
         found.iter().filter(|found| found.valid).any(|found| {
             wanted.served_by(&Index {
                 table: found.table.clone(),
@@ -125,7 +117,7 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
             })
         })
     };
-    let relation = |wanted: &Wanted| {
+    let relation = |wanted: &RecommendedIndex| {
         found.iter().find(|found| found.table == wanted.table).map(|found| found.relation.clone())
     };
     let missing = wanted
@@ -137,8 +129,9 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
     Ok(Indexes { missing, invalid })
 }
 
-/// Where the table has the columns. Of the two counts of a projection, the one that decides (facts §1.4).
-fn is_wanted(tx: &ReadTx<'_>, wanted: &Wanted) -> bool {
+/// Whether the index applies to this schema. The table must have its columns, and of a projection's two counters only
+/// the deciding one is indexed (facts §1.4).
+fn is_wanted(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
     let has = |column| tx.capabilities().column(wanted.table, column);
     let superseded = wanted.columns == ["attempts"] && has("failures");
     wanted.columns.iter().all(|column| has(column)) && !superseded && (!wanted.waiting || has("processed_at"))
@@ -147,13 +140,12 @@ fn is_wanted(tx: &ReadTx<'_>, wanted: &Wanted) -> bool {
 /// Dead letters that are in the service's schema and in public.
 #[derive(Clone, Debug, FromRow)]
 pub struct Twins {
-    /// How many.
     pub twins: i64,
-    /// Those of them whose copy in public still waits for a recovery.
+    /// How many are still unrecovered in public.
     pub unrecovered_in_public: i64,
 }
 
-/// Dead letters that are in the service's schema and in public; nothing where there is only one place.
+/// Returns `None` if dead letters are stored in only one schema.
 pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
     if !tx.capabilities().dead_letters() || !tx.capabilities().dead_letters_left_in_public {
         return Ok(None);
@@ -162,16 +154,14 @@ pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
     tx.row("compare the dead letters of the service and of public", twins).await.map(Some)
 }
 
-/// Rows that something is wrong with.
 #[derive(Clone, Debug, FromRow)]
 pub struct OddRows {
-    /// How many.
     pub count: i64,
     /// The earliest few of them.
     pub earliest: Vec<Uuid>,
 }
 
-/// Inbox rows without a state row; nothing where the inbox is one table.
+/// Finds inbox rows without a state row. Returns `None` if the inbox is a single table.
 pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
     if !tx.capabilities().split_inbox() {
         return Ok(None);
@@ -180,7 +170,7 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     tx.row("look for inbox rows without a state row", find).await.map(Some)
 }
 
-/// Waiting outbox rows without the position by which they are published; `None` where the schema has no positions.
+/// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no positions.
 pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
     if !tx.capabilities().column("wh_outbox", "emission_position") {
         return Ok(None);

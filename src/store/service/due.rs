@@ -3,7 +3,7 @@
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, Seen, on_dead_letters};
+use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::Admitted;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::DeadLetterFilter;
@@ -11,22 +11,17 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, columns};
 
-/// The place of a dead letter among those that are due.
+/// The sort key of a due dead letter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct DuePlace {
-    /// When it is due.
     pub due_at: Instant,
-    /// Its id.
     pub dead_letter_id: Uuid,
 }
 
 columns!(DuePlace { due_at, dead_letter_id });
 
-/// The dead letters that the service fetches by itself (facts §3.1) and that pass the filter (its signatures and verdicts apart),
-/// soonest first, each with its place.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
+/// Lists the matching dead letters that the service will fetch by itself (facts §3.1), soonest first. The filter's
+/// signatures and verdicts are not applied.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -38,7 +33,7 @@ pub async fn list(
         on_dead_letters!("service/dead_letters/due.sql"),
         filter,
         &Admitted::ANY,
-        Seen::by(tx),
+        FilterContext::by(tx),
     )
     .bind(after.map(|(place, _)| place.due_at))
     .bind(after.map(|(place, _)| place.dead_letter_id))

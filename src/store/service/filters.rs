@@ -1,5 +1,7 @@
-//! Filters as SQL. What passes one is written down once for each table, in the files `passing*.sql`, which go before the
-//! statements on what passes: list, count and change see the same rows.
+//! Binds filters to SQL.
+//!
+//! Each table's filter is defined once, in a `passing*.sql` file that is prepended to other statements, so lists,
+//! counts and changes see the same rows.
 
 use serde_json::{Value, json};
 use sqlx::types::Json;
@@ -14,16 +16,17 @@ use crate::domain::tools::json_path::WhereClause;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 
-/// A statement on the dead letters that pass a filter, of one file or several; its own parameters begin with $18.
+/// Builds a statement on the filtered dead letters from one or more files. Its own parameters start at $18.
 macro_rules! on_dead_letters {
     ($($file:literal),+) => {
         concat!(sql!("service/dead_letters/passing.sql"), $(sql!($file)),+)
     };
 }
 
-/// A statement on `inbox_rows` and `inbox_states`: the inbox in the shape of the newest schemas, made of what this one has.
-/// `$split`: the state of inbox rows is a table of its own. A statement that begins with a `WITH` of its own goes on with a
-/// comma instead.
+/// Builds a statement on `inbox_rows` and `inbox_states`, which present any inbox in the newest shape.
+///
+/// `$split` says whether inbox state has its own table. A statement with its own CTEs starts with a comma instead of
+/// `WITH`.
 macro_rules! on_inbox {
     ($split:expr, $($part:expr),+) => {
         match $split {
@@ -33,7 +36,8 @@ macro_rules! on_inbox {
     };
 }
 
-/// A statement on `events`: the stored events with their bodies, as [`on_inbox`]. `$apart`: the bodies are a table of their own.
+/// Like [`on_inbox`], for `events`: the stored events with their bodies. `$apart` says whether bodies have their own
+/// table.
 macro_rules! on_events {
     ($apart:expr, $($part:expr),+) => {
         match $apart {
@@ -43,7 +47,7 @@ macro_rules! on_events {
     };
 }
 
-/// A statement on `wh_dead_letters` that also serves services without them: `$kept` is whether this one keeps any.
+/// Builds a statement on `wh_dead_letters` that also works without that table. `$kept` says whether it exists.
 macro_rules! on_any_dead_letters {
     ($kept:expr, $file:literal) => {
         match $kept {
@@ -53,14 +57,15 @@ macro_rules! on_any_dead_letters {
     };
 }
 
-/// A statement on the work rows that pass a filter, one table after the other, as one statement, for each costs two
-/// round trips; its own parameters begin with $18. Inbox rows that lack their state row come apart, so that the plan for all
-/// others stays as good.
+/// Builds a statement on the filtered rows of all work tables. Its own parameters start at $18.
+///
+/// The tables share one statement because each statement costs two round trips. Inbox rows without a state row get a
+/// separate branch, so they do not worsen the plan for the rest.
 macro_rules! on_work_rows {
     ($capabilities:expr, $file:literal) => {
         on_work_rows!($capabilities, "", $file, "")
     };
-    // The rows of all three are what `$around` ends with.
+    // `$around` ends by opening a subquery, which holds the rows of all three tables.
     ($capabilities:expr, around $around:literal, $file:literal) => {
         on_work_rows!($capabilities, sql!($around), $file, ") AS c")
     };
@@ -100,15 +105,15 @@ macro_rules! on_work_rows {
 
 pub(in crate::store) use {on_any_dead_letters, on_dead_letters, on_events, on_inbox, on_work_rows};
 
-/// What a filter on dead letters goes by besides what it asks.
+/// The facts about the service that are needed to evaluate a dead letter filter.
 #[derive(Clone, Copy, Debug)]
-pub(in crate::store) struct Seen {
+pub(in crate::store) struct FilterContext {
     /// The server's clock.
     now: Instant,
     recovery: RecoveryRules,
 }
 
-impl Seen {
+impl FilterContext {
     pub(in crate::store) fn by(tx: &ReadTx<'_>) -> Self {
         Self { now: tx.now(), recovery: tx.capabilities().recovery() }
     }
@@ -122,13 +127,13 @@ impl Seen {
     }
 }
 
-/// A statement on dead letters with the conditions of the filter. `admitted`: what it comes to where only the program
-/// can judge.
+/// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that SQL cannot
+/// evaluate.
 pub(in crate::store) fn dead_letters(
     sql: &'static str,
     filter: &DeadLetterFilter,
     admitted: &Admitted,
-    seen: Seen,
+    seen: FilterContext,
 ) -> Statement<'static> {
     messages(sql, &filter.messages, seen.now)
         .bind(any(filter.tables.iter().map(|table| table.wh_name()).collect()))
@@ -137,7 +142,7 @@ pub(in crate::store) fn dead_letters(
         .bind(admitted.0.clone())
 }
 
-/// A statement on work rows with the conditions of the filter; see [`dead_letters`]. `now`: the server's clock.
+/// Like [`dead_letters`], for work rows. `now` is the server's clock.
 pub(in crate::store) fn work_rows(
     sql: &'static str,
     filter: &WorkFilter,
@@ -151,12 +156,12 @@ pub(in crate::store) fn work_rows(
         .bind(admitted.0.clone())
 }
 
-/// As [`dead_letters`], where nothing is asked of them: one round trip instead of two, and no condition to be planned.
+/// A fast path of [`dead_letters`] for an empty filter: one round trip instead of two, and no conditions to plan.
 pub(super) fn all_dead_letters(sql: &'static str, filter: &DeadLetterFilter) -> Option<Inline> {
     (!filter.narrows()).then(|| Inline::new(sql).nulls(17))
 }
 
-/// As [`all_dead_letters`], where nothing is asked of the rows but how often they were tried at least.
+/// Like [`all_dead_letters`], for work rows filtered only by minimum attempts.
 pub(super) fn often_tried_work_rows(sql: &'static str, filter: &WorkFilter) -> Option<Inline> {
     let least = filter.least_attempts_alone()?;
     Some(Inline::new(sql).nulls(7).int(least).nulls(9))
@@ -179,7 +184,7 @@ fn messages(sql: &'static str, filter: &MessageFilter, now: Instant) -> Statemen
         .bind(conditions(&filter.conditions))
 }
 
-/// No condition when there is nothing to choose from.
+/// Turns an empty list into `None`, which means no condition.
 pub(in crate::store) fn any<T>(values: Vec<T>) -> Option<Vec<T>> {
     (!values.is_empty()).then_some(values)
 }

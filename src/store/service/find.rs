@@ -1,5 +1,7 @@
-//! Searching for a text inside of messages and errors. No index has them, so a table is read from its newest row backwards, a
-//! portion at a time, until all of it was seen, enough was found or the time is up: no statement is a long one.
+//! Searches messages and errors for a text.
+//!
+//! No index covers them, so each table is read in batches from its newest row until it ends, there are enough hits, or
+//! time runs out. This keeps every statement short.
 
 use std::time::{Duration, Instant as Clock};
 
@@ -9,38 +11,37 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::filters::{on_events, on_inbox};
-use crate::domain::sought::{Document, Found, Sought};
+use crate::domain::sought::{Document, SearchText, TextMatch};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// A statement on the next rows of a place.
+/// Builds the statement that searches the next batch of a place.
 macro_rules! having {
     ($next:literal) => {
         concat!(sql!($next), sql!("service/find/having.sql"))
     };
 }
 
-/// Rows of a portion at the least.
-const LEAST: i64 = 50;
-/// Rows of the first portion.
-const FIRST: i64 = 400;
-/// Rows of a portion at the most, for the documents of all of them may have the text.
-const MOST: i64 = 4_000;
-/// What a portion should take, however large the documents are.
+/// The minimum batch size, in rows.
+const MIN_BATCH: i64 = 50;
+/// The size of the first batch.
+const FIRST_BATCH: i64 = 400;
+/// The maximum batch size. It is limited because every row could match and return its documents.
+const MAX_BATCH: i64 = 4_000;
+/// The target duration of a batch, whatever the size of the documents.
 const PACE: Duration = Duration::from_millis(200);
-/// Hits in one place after which it is searched no further.
+/// The search of a place stops after this many hits.
 pub const ENOUGH: usize = 1_000;
 
-/// Where is searched, in this order: first where trouble is.
+/// The places to search, in order. Those with failures come first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Place {
-    /// Dead letters.
     DeadLetters,
     /// Outbox rows that failed, are parked or wait for a time.
     FailedOutbox,
-    /// Inbox rows of that kind.
+    /// Inbox rows that failed, are parked or wait for a time.
     FailedInbox,
     /// Failed work of projections.
     FailedProjections,
@@ -48,12 +49,10 @@ pub enum Place {
     Outbox,
     /// The other rows of the inbox.
     Inbox,
-    /// The event store.
     Events,
 }
 
 impl Place {
-    /// All, in their order.
     pub const ALL: [Self; 7] = [
         Self::DeadLetters,
         Self::FailedOutbox,
@@ -73,7 +72,6 @@ impl Place {
         }
     }
 
-    /// The work table whose rows are searched there.
     pub const fn table(self) -> Option<WorkTable> {
         match self {
             Self::FailedOutbox | Self::Outbox => Some(WorkTable::Outbox),
@@ -83,7 +81,7 @@ impl Place {
         }
     }
 
-    /// Where a row of a table is that an id names.
+    /// The place to report for a work row that was found by id.
     pub const fn of_table(table: WorkTable) -> Self {
         match table {
             WorkTable::Outbox => Self::Outbox,
@@ -98,36 +96,32 @@ impl Place {
 pub struct Hit {
     /// The dead letter, message, work item or event.
     pub id: Uuid,
-    /// Its stream.
     pub stream_id: Option<Uuid>,
-    /// Its message type; the perspective of a projection.
+    /// The message type, or the perspective of a projection.
     pub message_type: Option<String>,
     /// When it died or was stored.
     pub at: Instant,
     /// Whether the text is its id.
     pub by_id: bool,
-    /// Where inside of it the text is; `None`: in its error.
-    pub inside: Option<Found>,
-    /// Its error, the first characters.
+    /// Where the text occurs in the message, or `None` if it occurs in the error.
+    pub inside: Option<TextMatch>,
+    /// The start of the error text.
     pub error: Option<String>,
 }
 
 impl Hit {
-    /// What an id names.
     pub fn by_id(id: Uuid, stream_id: Option<Uuid>, message_type: Option<&str>, at: Instant) -> Self {
         let message_type = message_type.map(str::to_owned);
         Self { id, stream_id, message_type, at, by_id: true, inside: None, error: None }
     }
 }
 
-/// What a search of one place came to.
 #[derive(Clone, Debug, Default)]
-pub struct Searched {
+pub struct SearchOutcome {
     /// The newest first.
     pub hits: Vec<Hit>,
-    /// How many rows were looked at.
     pub rows: i64,
-    /// Whether there were no others.
+    /// Whether all rows were searched.
     pub complete: bool,
     /// Whether it ended because [`ENOUGH`] were found.
     pub enough: bool,
@@ -148,7 +142,7 @@ struct Row {
 }
 
 impl Row {
-    fn hit(self, sought: &Sought, place: Place) -> Option<Hit> {
+    fn hit(self, sought: &SearchText, place: Place) -> Option<Hit> {
         let body = if place == Place::Events { Document::Payload } else { Document::Envelope };
         let documents =
             [(body, self.body), (Document::Scope, self.scope), (Document::Metadata, self.metadata)];
@@ -163,7 +157,7 @@ impl Row {
             message_type: self.message_type,
             at: self.at?,
             by_id: false,
-            // A field that is the text says more than an error that mentions it.
+            // A field that equals the text is a better hit than an error that mentions it.
             inside: inside.filter(|found| found.value.is_some() || !in_error),
             error: self.error,
         };
@@ -171,16 +165,19 @@ impl Row {
     }
 }
 
-/// Searches one place until `end`. A place that this schema does not have is searched at once.
-///
-/// # Errors
-/// What the database runs into, but for the time limit.
-pub async fn search(tx: &mut ReadTx<'_>, place: Place, sought: &Sought, end: Clock) -> Result<Searched> {
+/// Searches one place until `end`. Running out of time is not an error. A place that the schema lacks counts as fully
+/// searched.
+pub async fn search(
+    tx: &mut ReadTx<'_>,
+    place: Place,
+    sought: &SearchText,
+    end: Clock,
+) -> Result<SearchOutcome> {
     let capabilities = tx.capabilities();
     let (split, apart) = (capabilities.split_inbox(), capabilities.table("wh_event_body"));
     let (sql, troubled) = match place {
         Place::DeadLetters if !capabilities.dead_letters() => {
-            return Ok(Searched { complete: true, ..Searched::default() });
+            return Ok(SearchOutcome { complete: true, ..SearchOutcome::default() });
         }
         Place::DeadLetters => (on_events!(apart, having!("service/find/next_dead_letters.sql")), None),
         Place::FailedOutbox => (having!("service/find/next_outbox.sql"), Some(true)),
@@ -190,8 +187,8 @@ pub async fn search(tx: &mut ReadTx<'_>, place: Place, sought: &Sought, end: Clo
         Place::FailedProjections => (on_events!(apart, having!("service/find/next_projections.sql")), None),
         Place::Events => (on_events!(apart, having!("service/find/next_events.sql")), None),
     };
-    let mut searched = Searched::default();
-    let (mut before, mut portion) = (Uuid::max(), FIRST);
+    let mut searched = SearchOutcome::default();
+    let (mut before, mut portion) = (Uuid::max(), FIRST_BATCH);
     while searched.hits.len() < ENOUGH {
         let begun = Clock::now();
         let left = end.saturating_duration_since(begun);
@@ -218,7 +215,7 @@ pub async fn search(tx: &mut ReadTx<'_>, place: Place, sought: &Sought, end: Clo
             }
         }
         let faster = begun.elapsed() < PACE;
-        portion = if faster { portion * 2 } else { portion / 2 }.clamp(LEAST, MOST);
+        portion = if faster { portion * 2 } else { portion / 2 }.clamp(MIN_BATCH, MAX_BATCH);
     }
     searched.enough = true;
     Ok(searched)

@@ -1,19 +1,20 @@
-//! The rows of a stream in their order, for a look at what waits behind one of them.
+//! Reads a stream's rows in order, to find what waits behind one of them.
 
 use uuid::Uuid;
 
-use crate::domain::followers::InLine;
+use crate::domain::followers::QueuedRow;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, columns, statement};
 
-/// Most rows that are looked at.
+/// The maximum number of rows to read.
 const ROWS: i64 = 10_000;
 
-/// The rows of these streams in one table; `None` where they are too many, or finding them takes longer
-/// than half a second: era C has no index that finds all rows of an outbox stream. Nothing ever waits in
-/// the inbox (facts §4).
-pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<Option<Vec<InLine>>> {
+/// Reads the rows of these streams in one table. Inbox rows never wait for each other (facts §4).
+///
+/// Returns `None` if there are too many or the query takes over half a second, because era C has no index on all rows
+/// of an outbox stream.
+pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<Option<Vec<QueuedRow>>> {
     if of.is_empty() {
         return Ok(Some(Vec::new()));
     }
@@ -27,8 +28,8 @@ pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<
         }
         WorkTable::Inbox => return Ok(Some(Vec::new())),
     };
-    let line: Option<Vec<InLine>> = tx.rows_in_time("look at what waits behind the rows", find).await?;
+    let line: Option<Vec<QueuedRow>> = tx.rows_in_time("look at what waits behind the rows", find).await?;
     Ok(line.filter(|line| (line.len() as i64) < ROWS))
 }
 
-columns!(InLine { message_id, stream_id, perspective_name, place, waiting, blocks, until, due });
+columns!(QueuedRow { message_id, stream_id, perspective_name, place, waiting, blocks, until, due });

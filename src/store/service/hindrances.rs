@@ -1,5 +1,5 @@
-//! What keeps messages waiting although nothing in their streams does: events without a commit sequence, and partitions without
-//! an owner (facts §4). Each question is empty where the schema does not know the matter, so that it costs nothing there.
+//! Causes of delay outside a message's stream: events without a commit sequence, and partitions without an owner (facts
+//! §4). Each query is empty, and so free, if the schema lacks the feature.
 
 use std::collections::BTreeMap;
 
@@ -50,24 +50,24 @@ pub(super) fn owners(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
 }
 
 #[derive(FromRow)]
-struct Held {
+struct HoldRow {
     id: Uuid,
     until: Instant,
 }
 
 #[derive(FromRow)]
-struct Owned {
+struct OwnerRow {
     id: Uuid,
     instance_id: Option<Uuid>,
     handover_deadline: Option<Instant>,
 }
 
-/// Adds to rows what [`held`] and [`owners`] found about them.
+/// Adds the results of [`held`] and [`owners`] to the rows.
 pub(super) fn add(rows: &mut [(RowKey, Decoded<RowFacts>)], held: &[PgRow], owners: &[PgRow]) -> Result<()> {
     let held: BTreeMap<Uuid, Instant> =
-        read::<Held>(DOING, held)?.into_iter().map(|held| (held.id, held.until)).collect();
-    let owner = |owned: Owned| {
-        let Owned { id, instance_id, handover_deadline } = owned;
+        read::<HoldRow>(DOING, held)?.into_iter().map(|held| (held.id, held.until)).collect();
+    let owner = |owned: OwnerRow| {
+        let OwnerRow { id, instance_id, handover_deadline } = owned;
         (id, PartitionOwner { instance_id, handover_deadline })
     };
     let owners: BTreeMap<Uuid, PartitionOwner> = read(DOING, owners)?.into_iter().map(owner).collect();

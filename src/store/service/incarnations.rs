@@ -17,11 +17,8 @@ use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{Decoded, ReadTx, statement};
 
-/// All dead letters of the messages with these ids, newest first. The id of a dead letter leads to all dead
-/// letters of its message. `whole_errors`: with error texts in full, which may be megabytes.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
+/// Reads all dead letters of these messages, newest first. A dead letter id stands for its message. `whole_errors`
+/// includes the full error texts, which can be megabytes.
 pub async fn of_messages(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -37,7 +34,7 @@ pub async fn of_messages(
 
 pub(super) const FIND: &str = "find the dead letters";
 
-/// The question of [`of_messages`], to be asked together with others; none where there are no dead letters.
+/// The query behind [`of_messages`], for batching. Empty if the service keeps no dead letters.
 pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
     if !tx.capabilities().dead_letters() {
         return Inline::new("");
@@ -45,7 +42,6 @@ pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
     Inline::new(sql!("service/dead_letters/incarnations.sql")).ids(ids).int(ERROR_TEXT).flag(false)
 }
 
-/// The envelopes of dead letters as they are stored.
 pub async fn envelopes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, StoredBody>> {
     let find = statement(sql!("service/dead_letters/envelopes.sql")).bind(ids.to_vec());
     let bodies: Vec<StoredBody> = tx.rows("read the bodies", find).await?;
@@ -57,7 +53,7 @@ struct Frame {
     frame: String,
 }
 
-/// The frames of a stack that the service stored apart (facts §1.11); none where it does not.
+/// Reads the frames of a stack, if the service stores them separately (facts §1.11).
 pub async fn stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<String>> {
     if !tx.capabilities().table("wh_stack_links") || !tx.capabilities().table("wh_stack_frames") {
         return Ok(Vec::new());
@@ -70,40 +66,39 @@ pub async fn stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<String>> {
 /// The same dead letter in another schema (facts §0).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Copy {
-    /// Where.
     pub schema: String,
-    /// Whether it was recovered there.
     pub recovered: bool,
 }
 
-/// What other schemas hold.
+/// Copies of dead letters in other schemas.
 #[derive(Clone, Debug, Default)]
-pub struct Elsewhere {
+pub struct OtherSchemaCopies {
     /// Copies by dead letter.
     pub copies: BTreeMap<Uuid, Vec<Copy>>,
-    /// Schemas that this role may not look into.
+    /// Schemas that this role may not read.
     pub unreadable: Vec<String>,
 }
 
 #[derive(FromRow)]
-struct Home {
+struct DeadLetterSchema {
     schema: String,
     readable: bool,
     search_path: String,
 }
 
 #[derive(FromRow)]
-struct Found {
+struct CopyRow {
     dead_letter_id: Uuid,
     recovered: bool,
 }
 
-/// Looks for the same dead letters in every other schema of the database that keeps some.
-pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Elsewhere> {
+/// Looks for the same dead letters in every other schema that has a dead letter table.
+pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaCopies> {
     let doing = "look into the other schemas";
     let own = tx.capabilities().dead_letter_home().to_owned();
-    let homes: Vec<Home> = tx.rows(doing, statement(sql!("service/dead_letters/homes.sql"))).await?;
-    let mut elsewhere = Elsewhere::default();
+    let homes: Vec<DeadLetterSchema> =
+        tx.rows(doing, statement(sql!("service/dead_letters/homes.sql"))).await?;
+    let mut elsewhere = OtherSchemaCopies::default();
     let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else { return Ok(elsewhere) };
     let enter = |schema: Option<String>| {
         statement(sql!("service/session/search_schema.sql")).bind(schema).bind(own_path.clone())
@@ -115,7 +110,7 @@ pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Elsewhere> {
         }
         tx.raw_rows(doing, enter(Some(home.schema.clone()))).await?;
         let find = statement(sql!("service/dead_letters/elsewhere.sql")).bind(ids.to_vec());
-        let found: Vec<Found> = tx.rows(doing, find).await?;
+        let found: Vec<CopyRow> = tx.rows(doing, find).await?;
         tx.raw_rows(doing, enter(None)).await?;
         for found in found {
             let copy = Copy { schema: home.schema.clone(), recovered: found.recovered };

@@ -1,4 +1,4 @@
-//! The service's instances and which of them are alive: the one place that decides it.
+//! The service's instances. This is the only place that decides which are alive.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -30,8 +30,7 @@ pub async fn list(tx: &mut ReadTx<'_>) -> Result<Vec<InstanceFacts>> {
 
 pub(super) const DOING: &str = "list the instances";
 
-/// The question of [`list`], to be asked together with others. Who is alive is for the service to say, where it has a function
-/// for that; the program has no rule of its own beside it.
+/// The query behind [`list`], for batching. If the service has a liveness function, that function alone decides.
 pub(in crate::store) fn ask(tx: &ReadTx<'_>) -> Inline {
     Inline::new(match tx.capabilities().function(RULE) {
         true => sql!("service/instances/alive_by_rule.sql"),
@@ -39,12 +38,10 @@ pub(in crate::store) fn ask(tx: &ReadTx<'_>) -> Inline {
     })
 }
 
-/// The instances that are alive.
 pub async fn live(tx: &mut ReadTx<'_>) -> Result<BTreeSet<Uuid>> {
     Ok(live_among(list(tx).await?).collect())
 }
 
-/// The live ones among them.
 pub(super) fn live_among(instances: Vec<InstanceFacts>) -> impl Iterator<Item = Uuid> {
     instances.into_iter().filter(|instance| instance.live).map(|instance| instance.instance_id)
 }
@@ -54,11 +51,8 @@ struct Busy {
     others_work: bool,
 }
 
-/// Whether sessions that are not of this program have done anything on this server within the time before now that `lately`
-/// says, or may have: those of other roles are not always seen.
-///
-/// # Errors
-/// What the database runs into.
+/// Whether other programs may have used this server within `lately`. Sessions of other roles count as active if we
+/// cannot inspect them.
 pub async fn others_work(tx: &mut ReadTx<'_>, lately: Duration) -> Result<bool> {
     let ask = statement(sql!("service/instances/others_work.sql")).bind(lately.as_secs_f64() * 1000.0);
     Ok(tx.row::<Busy>("see whether others work", ask).await?.others_work)

@@ -1,4 +1,4 @@
-//! Invariants asked: the queries of the configuration, and those on the service's own tables.
+//! Checks invariants, both configured and built in.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -20,27 +20,25 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 
-/// How many rows of a query are read; where there are more, nothing is known of what it did not return.
+/// The maximum number of rows read per query. Nothing is known about rows beyond it.
 const MOST: i64 = 10_000;
-/// How long before its deletion an inbox row is said to be deleted, where the service does not delete it that early anyway.
+/// How far ahead to warn that an inbox row will be deleted, unless the service's retention is that short anyway.
 const MARGIN: Duration = Duration::from_secs(86_400);
 
-/// What the query of an invariant returned.
 #[derive(Clone, Debug)]
 pub struct Answer {
-    /// What violates it, one a key.
+    /// One violation per key.
     pub violations: Vec<Violation>,
-    /// Whether these are all.
+    /// Whether all violations were read.
     pub complete: bool,
     /// The server's time of the snapshot.
     pub at: Instant,
 }
 
-/// Asks an invariant; `None` where this schema has nothing that it is about. `limit`: how long a query without a limit of its
-/// own may take. It wants a transaction of its own, which can do nothing more after an error.
+/// Checks an invariant, or returns `None` if it does not apply to this schema. `limit` is the default time limit.
 ///
-/// # Errors
-/// What the server says to the query, a time limit that passed, rows that are no violations.
+/// Fails if the query fails, times out or returns malformed rows. An error aborts the transaction, so give each
+/// invariant its own.
 pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) -> Result<Option<Answer>> {
     let at = tx.now();
     let limit = invariant.timeout.unwrap_or(limit);
@@ -56,7 +54,7 @@ pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) ->
                 return Ok(None);
             }
             tx.batch("set a time limit", [Inline::limit(limit)]).await?;
-            let Looked { violations, read } = look(tx, *built_in).await?;
+            let ViolationScan { violations, read } = look(tx, *built_in).await?;
             (merged(violations), read)
         }
     };
@@ -64,7 +62,7 @@ pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) ->
     Ok(Some(Answer { violations, complete: (read as i64) < MOST, at }))
 }
 
-/// Whether the schema has what the invariant is about.
+/// Whether the schema has what the invariant checks.
 pub fn applies(built_in: BuiltIn, capabilities: &Capabilities) -> bool {
     match built_in {
         BuiltIn::InboxWithoutState => capabilities.split_inbox(),
@@ -85,27 +83,27 @@ pub fn applies(built_in: BuiltIn, capabilities: &Capabilities) -> bool {
 }
 
 #[derive(FromRow)]
-struct Found {
+struct ViolationRow {
     key: String,
     details: Json<Value>,
 }
 
-impl From<Found> for Violation {
-    fn from(found: Found) -> Self {
+impl From<ViolationRow> for Violation {
+    fn from(found: ViolationRow) -> Self {
         Self { key: found.key, saga_id: None, details: found.details.0 }
     }
 }
 
 const DOING: &str = "look for violations";
 
-/// What was found, and among how many rows: of a statement that gave as many as it may nothing is known of the others.
+/// Violations and the number of rows read. If that number reaches the limit, there may be more.
 #[derive(Default)]
-struct Looked {
+struct ViolationScan {
     violations: Vec<Violation>,
     read: usize,
 }
 
-async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<Looked> {
+async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
     let split = tx.capabilities().split_inbox();
     let one = |sql: &'static str| statement(sql).bind(MOST);
     match built_in {
@@ -147,32 +145,32 @@ async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<Looked> {
     }
 }
 
-async fn found(tx: &mut ReadTx<'_>, statement: Statement<'_>) -> Result<Looked> {
-    let rows: Vec<Found> = tx.rows(DOING, statement).await?;
-    Ok(Looked { read: rows.len(), violations: rows.into_iter().map(Violation::from).collect() })
+async fn found(tx: &mut ReadTx<'_>, statement: Statement<'_>) -> Result<ViolationScan> {
+    let rows: Vec<ViolationRow> = tx.rows(DOING, statement).await?;
+    Ok(ViolationScan { read: rows.len(), violations: rows.into_iter().map(Violation::from).collect() })
 }
 
 #[derive(FromRow)]
 struct Parked {
     #[sqlx(flatten)]
-    found: Found,
+    found: ViolationRow,
     metadata: Json<Value>,
 }
 
-/// What the guarantee is read from is written in several ways, so the rows are judged here.
-async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<Looked> {
+/// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.
+async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let grouped = tx.capabilities().grouped_rows_block();
     let find = statement(sql!("service/invariants/blocked_for_ever.sql")).bind(MOST).bind(grouped);
     let parked: Vec<Parked> = tx.rows(DOING, find).await?;
     let read = parked.len();
     let once = parked.into_iter().filter(|row| message::at_most_once(&row.metadata.0).is_some());
-    Ok(Looked { violations: once.map(|row| row.found.into()).collect(), read })
+    Ok(ViolationScan { violations: once.map(|row| row.found.into()).collect(), read })
 }
 
 #[derive(FromRow)]
 struct Recovered {
     #[sqlx(flatten)]
-    found: Found,
+    found: ViolationRow,
     message_id: Uuid,
     recovered_at: Instant,
 }
@@ -182,13 +180,15 @@ struct Text {
     text: String,
 }
 
-/// A row that ran is deleted like one that was lost, so that only this is known to be lost: a projection whose cursor did
-/// nothing since that could have been it, and an inbox row of a type that nobody handles (facts §6.11).
-async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<Looked> {
+/// Finds recovered messages that are known to be lost.
+///
+/// Processed rows are deleted just like lost ones, so only two cases are certain: a projection whose cursor shows no
+/// matching activity since, and an inbox row whose type has no handler (facts §6.11).
+async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let capabilities = tx.capabilities();
     let associations = capabilities.table("wh_message_associations");
     let receptors = capabilities.column("wh_receptor_processing", "event_id");
-    let mut lost = Looked::default();
+    let mut lost = ViolationScan::default();
     if capabilities.table("wh_perspective_cursors") {
         lost = found(tx, statement(sql!("service/invariants/recovered_projection.sql")).bind(MOST)).await?;
     }
@@ -197,7 +197,7 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<Looked> {
     }
     let handled: Vec<Text> = tx.rows(DOING, statement(sql!("service/invariants/handled.sql"))).await?;
     let handled: Vec<String> = handled.into_iter().map(|row| row.text).collect();
-    // Where nothing is registered, that says nothing of any type.
+    // An empty registry proves nothing about any type.
     if handled.is_empty() {
         return Ok(lost);
     }

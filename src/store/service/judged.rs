@@ -1,8 +1,8 @@
-//! What of a filter only the program can judge: signatures and verdicts.
+//! Evaluates the parts of a filter that SQL cannot: signatures and verdicts.
 //!
-//! Rows with the same error, reason, attempts and type are one case. The cases that pass are judged here, each once, and
-//! told to the statement by their keys (`passing*.sql`), so that what is listed, counted and changed is the same. Where
-//! other incarnations of a message turn the verdict of its row, the row is told as well: its key after that of its case.
+//! Rows with the same error, reason, attempts and type form a case. Each case is judged once, and the keys of the
+//! matching cases are passed to `passing*.sql`, so lists, counts and changes agree. If other incarnations of a message
+//! change a row's verdict, that row is passed as an exception: the case key followed by the row's key.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -12,7 +12,7 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, Seen, on_dead_letters, on_work_rows};
+use super::filters::{self, FilterContext, on_dead_letters, on_work_rows};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
@@ -25,19 +25,19 @@ use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, Statement, read, statement};
 
-/// Messages whose deaths are asked for at once.
-const PORTION: usize = 2_000;
+/// How many messages to look up per query for earlier deaths.
+const BATCH_SIZE: usize = 2_000;
 
-/// The keys of what passes; `None`: whatever the error.
+/// The keys of the matching cases and their exceptions. `None` admits every case.
 #[derive(Clone, Debug, Default)]
 pub struct Admitted(pub(in crate::store) Option<Vec<String>>);
 
 impl Admitted {
-    /// For lists, which judge the rows of their pages by themselves.
+    /// For lists, which judge each page themselves.
     pub(in crate::store) const ANY: Self = Self(None);
 }
 
-/// How many rows of each signature have which verdict.
+/// Row counts by signature and verdict.
 pub type Verdicts = BTreeMap<Option<ErrorSignature>, BTreeMap<Verdict, i64>>;
 
 #[derive(FromRow)]
@@ -62,30 +62,30 @@ impl CaseRow {
     }
 }
 
-/// A case of which some rows are judged otherwise: by other incarnations of their message, or as they may run once only.
+/// A different verdict for some rows of a case, because of earlier incarnations or an at-most-once guarantee.
 #[derive(Clone, Copy)]
-struct Open {
+struct Exception {
     signature: Option<ErrorSignature>,
-    /// Of so many more tries with the same error.
+    /// How many additional tries with the same error change the verdict.
     more: i64,
     verdict: Option<Verdict>,
     turned: Option<Verdict>,
 }
 
-impl Open {
-    /// Whether its rows pass the filter otherwise when they are turned.
-    fn turns(&self, filter: &MessageFilter) -> bool {
+impl Exception {
+    /// Whether the exception changes the result of the filter.
+    fn changes_match(&self, filter: &MessageFilter) -> bool {
         filter.admits_verdict(self.verdict) != filter.admits_verdict(self.turned)
     }
 }
 
-/// By which a row is told whose case does not decide.
-fn key_of(case: &str, table: &str, id: Uuid) -> String {
+/// The key of a row that is an exception to its case.
+fn exception_key(case: &str, table: &str, id: Uuid) -> String {
     format!("{case} {table} {id}")
 }
 
 #[derive(FromRow)]
-struct Which {
+struct CaseMember {
     key: String,
     id: Uuid,
     source_table: String,
@@ -113,18 +113,17 @@ impl Occurrence {
     }
 }
 
-/// What was found while the cases were judged.
 #[derive(Default)]
-struct Found {
+struct JudgedCases {
     keys: Vec<String>,
-    open: HashMap<String, Open>,
-    /// Cases that are judged otherwise where the row may run once only.
-    once: HashMap<String, Open>,
+    open: HashMap<String, Exception>,
+    /// Cases whose verdict differs for at-most-once rows.
+    once: HashMap<String, Exception>,
     verdicts: Verdicts,
 }
 
-impl Found {
-    fn take(&mut self, row: &CaseRow, case: &Case<'_>, asked: &Asked<'_>) {
+impl JudgedCases {
+    fn take(&mut self, row: &CaseRow, case: &Case<'_>, asked: &CaseRequest<'_>) {
         let filter = asked.filter;
         if !filter.admits_signature(case.signature) {
             return;
@@ -143,7 +142,7 @@ impl Found {
         }
         let turned = |other: Case<'_>, more: i64| {
             let turned = judge.judge(&other).map(|judgement| judgement.verdict);
-            (turned != verdict).then_some(Open { signature: case.signature, more, verdict, turned })
+            (turned != verdict).then_some(Exception { signature: case.signature, more, verdict, turned })
         };
         let once = turned(Case { once: true, ..case.clone() }, 0);
         self.once.extend(once.map(|open| (row.key.clone(), open)));
@@ -156,9 +155,9 @@ impl Found {
         Admitted(filter.is_judged().then(|| self.keys.clone()))
     }
 
-    /// Judges the row of this key otherwise than its case.
-    fn turn(&mut self, open: Open, row: String, filter: &MessageFilter) {
-        self.keys.extend(open.turns(filter).then_some(row));
+    /// Gives one row the exception's verdict instead of that of its case.
+    fn apply_exception(&mut self, open: Exception, row: String, filter: &MessageFilter) {
+        self.keys.extend(open.changes_match(filter).then_some(row));
         let of_signature = self.verdicts.entry(open.signature).or_default();
         for (verdict, one) in [(open.verdict, -1), (open.turned, 1)] {
             if let Some(verdict) = verdict {
@@ -168,42 +167,36 @@ impl Found {
     }
 }
 
-/// What is asked of the cases.
-struct Asked<'f> {
+struct CaseRequest<'f> {
     filter: &'f MessageFilter,
     /// Whether the verdicts are counted as well.
     counts: bool,
 }
 
-impl Asked<'_> {
+impl CaseRequest<'_> {
     fn judges(&self) -> bool {
         self.counts || !self.filter.verdicts.is_empty()
     }
 }
 
-/// Judges the cases of the dead letters that else pass the filter. `counts`: counts the verdicts as well.
-///
-/// # Errors
-/// What the database runs into.
+/// Judges the dead letters that pass the rest of the filter. With `counts`, it also counts the verdicts.
 pub(in crate::store) async fn dead_letters(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     counts: bool,
 ) -> Result<(Admitted, Verdicts)> {
-    let seen = Seen::by(tx);
+    let seen = FilterContext::by(tx);
     let cases = |sql, keys: Admitted| filters::dead_letters(sql, filter, &keys, seen);
     let all = cases(on_dead_letters!("service/judged/dead_letters.sql"), Admitted::ANY);
     let which = |keys| cases(on_dead_letters!("service/judged/which_dead_letters.sql"), keys);
     let once = |keys| cases(on_dead_letters!("service/judged/once_dead_letters.sql"), keys);
-    let found = judged(tx, Asked { filter: &filter.messages, counts }, true, all, (which, once)).await?;
+    let found =
+        judged(tx, CaseRequest { filter: &filter.messages, counts }, true, all, (which, once)).await?;
     let admitted = found.admitted(&filter.messages);
     Ok((admitted, found.verdicts))
 }
 
-/// Judges the cases of the work rows that else pass the filter.
-///
-/// # Errors
-/// What the database runs into.
+/// Judges the work rows that pass the rest of the filter.
 pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter) -> Result<Admitted> {
     let now = tx.now();
     let cases = |sql, keys: Admitted| filters::work_rows(sql, filter, &keys, now);
@@ -213,19 +206,19 @@ pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter
         on_work_rows!(tx.capabilities(), "service/judged/once_work_rows.sql"),
     ];
     let (which, once) = (|keys| cases(which, keys), |keys| cases(once, keys));
-    let asked = Asked { filter: &filter.messages, counts: false };
+    let asked = CaseRequest { filter: &filter.messages, counts: false };
     let found = judged(tx, asked, false, all, (which, once)).await?;
     Ok(found.admitted(&filter.messages))
 }
 
 async fn judged(
     tx: &mut ReadTx<'_>,
-    asked: Asked<'_>,
+    asked: CaseRequest<'_>,
     dead: bool,
     all: Statement<'static>,
     (which, once): (impl FnOnce(Admitted) -> Statement<'static>, impl FnOnce(Admitted) -> Statement<'static>),
-) -> Result<Found> {
-    let mut found = Found::default();
+) -> Result<JudgedCases> {
+    let mut found = JudgedCases::default();
     if !asked.filter.is_judged() && !asked.counts {
         return Ok(found);
     }
@@ -236,20 +229,20 @@ async fn judged(
     .await?;
     if !found.open.is_empty() {
         let keys = Admitted(Some(found.open.keys().cloned().collect()));
-        let rows: Vec<Which> = tx.rows("look for the rows that may be turned", which(keys)).await?;
-        for rows in rows.chunks(PORTION) {
+        let rows: Vec<CaseMember> = tx.rows("look for the rows that may be turned", which(keys)).await?;
+        for rows in rows.chunks(BATCH_SIZE) {
             let messages: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
             let deaths = deaths(tx, &messages).await?;
-            for Which { key, id, source_table, message_id } in rows {
+            for CaseMember { key, id, source_table, message_id } in rows {
                 let Some(&open) = found.open.get(key) else { continue };
                 let before = deaths.before(source_table, *message_id, dead.then_some(*id), open.signature);
                 if before >= open.more {
-                    found.turn(open, key_of(key, source_table, *id), asked.filter);
+                    found.apply_exception(open, exception_key(key, source_table, *id), asked.filter);
                 }
             }
         }
     }
-    found.once.retain(|_, open| asked.counts || open.turns(asked.filter));
+    found.once.retain(|_, open| asked.counts || open.changes_match(asked.filter));
     if !found.once.is_empty() {
         let keys = Admitted(Some(found.once.keys().cloned().collect()));
         let rows: Vec<Scheduled> = tx.rows("look for what may run once only", once(keys)).await?;
@@ -257,7 +250,7 @@ async fn judged(
             rows.iter().filter(|row| row.occurrence.runs_once())
         {
             if let Some(&open) = found.once.get(key) {
-                found.turn(open, key_of(key, source_table, occurrence.id), asked.filter);
+                found.apply_exception(open, exception_key(key, source_table, occurrence.id), asked.filter);
             }
         }
     }
@@ -273,13 +266,13 @@ struct Death {
     attempts: Option<i32>,
 }
 
-/// How messages died, as far as is known: by their dead letters, and by what our own items keep of those that we
-/// replayed and the service has deleted since.
+/// The known deaths of messages. They come from dead letters, and from our own record of replayed dead letters that the
+/// service has since deleted.
 #[derive(Debug, Default)]
-pub struct Deaths(HashMap<Uuid, Vec<Known>>);
+pub struct Deaths(HashMap<Uuid, Vec<PastDeath>>);
 
 #[derive(Debug)]
-struct Known {
+struct PastDeath {
     table: String,
     dead_letter_id: Option<Uuid>,
     signature: Option<ErrorSignature>,
@@ -287,8 +280,8 @@ struct Known {
 }
 
 impl Deaths {
-    /// How often a message was tried in other incarnations that ended with this signature: those from the same table, but
-    /// for the dead letter `own`.
+    /// Counts a message's tries in incarnations from the same table that ended with this signature, excluding the dead
+    /// letter `own`.
     pub fn before(
         &self,
         table: &str,
@@ -305,17 +298,13 @@ impl Deaths {
     }
 }
 
-/// The deaths of messages.
-///
-/// # Errors
-/// What the database runs into.
 pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Deaths> {
     let mut deaths = Deaths::default();
     if messages.is_empty() || !tx.capabilities().dead_letters() {
         return Ok(deaths);
     }
     let mut known = |death: Death| {
-        let known = Known {
+        let known = PastDeath {
             table: death.source_table.unwrap_or_default(),
             dead_letter_id: death.dead_letter_id,
             signature: death.error_text.as_deref().and_then(signature),
@@ -337,21 +326,18 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Deaths> {
     Ok(deaths)
 }
 
-/// A row that is judged by itself.
+/// A row that is judged individually.
 #[derive(Clone, Debug)]
 pub struct Subject<'r> {
-    /// What is known of it; [`judge`] adds what other incarnations add.
+    /// The row's own facts. [`judge`] adds those of other incarnations.
     pub case: Case<'r>,
-    /// The work table, or the one that it came from.
+    /// The work table, or the source table of a dead letter.
     pub table: &'r str,
-    /// The message.
     pub message_id: Uuid,
-    /// The dead letter that it is.
     pub dead_letter_id: Option<Uuid>,
 }
 
 impl<'r> Subject<'r> {
-    /// A dead letter.
     pub fn of_letter(letter: &'r DeadLetter, tx: &ReadTx<'_>) -> Self {
         Self {
             case: Case {
@@ -367,7 +353,6 @@ impl<'r> Subject<'r> {
         }
     }
 
-    /// A work row.
     pub fn of_row(row: &'r WorkRow, tx: &ReadTx<'_>) -> Self {
         Self {
             case: Case {
@@ -384,10 +369,7 @@ impl<'r> Subject<'r> {
     }
 }
 
-/// Notes which of the dead letters may run once only, where that would change what is decided.
-///
-/// # Errors
-/// What the database runs into.
+/// Marks at-most-once dead letters, checking only those whose judgement it would change.
 pub async fn note_guarantees(tx: &mut ReadTx<'_>, judge: &Judge, subjects: &mut [Subject<'_>]) -> Result<()> {
     let matters = |case: &Case<'_>| judge.judge(case) != judge.judge(&Case { once: true, ..case.clone() });
     let asked: Vec<Uuid> =
@@ -404,10 +386,7 @@ pub async fn note_guarantees(tx: &mut ReadTx<'_>, judge: &Judge, subjects: &mut 
     Ok(())
 }
 
-/// Judges rows, in their order. Other incarnations are looked for where they would change anything.
-///
-/// # Errors
-/// What the database runs into.
+/// Judges rows in order. Other incarnations are looked up only if they could change the result.
 pub async fn judge(
     tx: &mut ReadTx<'_>,
     judge: &Judge,

@@ -16,9 +16,6 @@ use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read_each, statement};
 
 /// Follows an id (of a message, a work row of a projection, an event or a dead letter) through the service.
-///
-/// # Errors
-/// What the database runs into.
 pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let mut trace = MessageTrace {
         message_id: id,
@@ -37,7 +34,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         unread_dead: Vec::new(),
         not_searched: Vec::new(),
     };
-    // Nearly always it is a message, and then everything can be asked for at once.
+    // The id is almost always a message id, in which case one batch fetches everything.
     let [event, deduplication, receptors, runs, unsearched] = sightings::ask(tx, &[id, id]);
     let questions = [
         incarnations::ask(tx, &[id]),
@@ -58,7 +55,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     } else {
         work(tx, &mut trace, &[message_id]).await?;
     }
-    // What was done to a dead letter, and what is known of the event of a projection, has to be asked for by their ids.
+    // Operations on dead letters and the event of a projection have other ids, so they need another query.
     if trace.dead.is_empty() && trace.event_id().unwrap_or(message_id) == id {
         sightings::answered(tx, &mut trace, (&seen, &changed)).await?;
     } else {
@@ -79,7 +76,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     Ok(trace)
 }
 
-/// The message that a dead letter is about; any other id as it is.
+/// Resolves a dead letter id to its message id. Other ids are returned unchanged.
 async fn message_of(
     tx: &mut ReadTx<'_>,
     id: Uuid,
@@ -97,7 +94,6 @@ async fn message_of(
     Ok(message.first().copied().unwrap_or(id))
 }
 
-/// Adds the work rows.
 async fn work(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid]) -> Result<()> {
     add_work(trace, work_rows::by_id(tx, ids).await?.into_iter().map(|(_, row)| row).collect());
     Ok(())
@@ -109,7 +105,7 @@ fn add_work(trace: &mut MessageTrace, found: Vec<Decoded<WorkRow>>) {
     trace.unread_work.extend(odd.iter().map(|odd| format!("work {odd}")));
 }
 
-/// Adds the dead letters; gives the ids of those that could not be read.
+/// Adds the dead letters and returns the ids of unreadable ones.
 async fn dead_letters(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid]) -> Result<Vec<Uuid>> {
     if !tx.capabilities().dead_letters() {
         return Ok(Vec::new());
@@ -127,7 +123,7 @@ fn add_dead_letters(trace: &mut MessageTrace, found: Vec<Decoded<Incarnation>>) 
     odd.iter().map(|odd| odd.id).collect()
 }
 
-/// Where the message is an event itself: the work rows of projections that are about it, dead ones too.
+/// If the message is an event, finds its projection work rows, including dead ones.
 async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uuid>> {
     let Some(event) = trace.event.as_ref().filter(|event| event.event_id == trace.message_id) else {
         return Ok(Vec::new());
@@ -167,11 +163,7 @@ async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     Ok(())
 }
 
-/// The messages that one of our operations was about, or that operations know a dead letter of, `limit` at the most; none
-/// for any other id.
-///
-/// # Errors
-/// What the database runs into.
+/// Finds up to `limit` messages in our record by operation id or dead letter id. Other ids yield nothing.
 pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, limit: i64) -> Result<Vec<Uuid>> {
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());
@@ -180,18 +172,13 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, limit: i64) -> R
     tx.ids("find the messages of the operation", find).await
 }
 
-/// Where the body of a message was found, and the body.
 pub struct FoundBody {
     /// `work row`, `event store` or `dead letter`.
     pub place: &'static str,
-    /// The body as it is stored.
     pub stored: StoredBody,
 }
 
 /// The body of a message from the first place that has it: its work row, the event store, its newest dead letter.
-///
-/// # Errors
-/// What the database runs into.
 pub async fn body(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<FoundBody>> {
     if let Some(stored) = bodies::of_work_rows(tx, trace.message_id).await?.into_iter().next() {
         return Ok(Some(FoundBody { place: "work row", stored }));

@@ -1,4 +1,4 @@
-//! The tables of the service: what they have, reading them, and the statements that change them (`writes`).
+//! Access to the service's tables. Only `writes` changes them.
 
 pub mod backlog;
 pub mod bodies;

@@ -1,4 +1,4 @@
-//! What ids are that are none of what a command takes.
+//! Identifies ids that are not of the kind a command expects.
 
 use std::collections::BTreeMap;
 
@@ -14,17 +14,14 @@ use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
 
 #[derive(FromRow)]
-struct Found {
+struct IdRow {
     id: Uuid,
     related: Option<Uuid>,
     name: Option<String>,
 }
 
-/// What ids are besides dead letters: work rows, events, streams, operations, schedules, instances, and what only our
-/// record knows still. Those that an index finds nowhere are left out.
-///
-/// # Errors
-/// What the database runs into.
+/// Looks ids up as work rows, events, streams, operations, schedules, instances and entries in our record. Ids that no
+/// index finds are omitted.
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, OtherId>> {
     if ids.is_empty() {
         return Ok(BTreeMap::new());
@@ -44,29 +41,29 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
     ];
     let [messages, events, streams, dead_letter_streams, operations, schedules, instances, recorded] =
         tx.batch(doing, questions).await?;
-    // Of several meanings the first counts.
+    // If an id has several meanings, the first wins.
     let mut found = BTreeMap::new();
-    for row in read::<Found>(doing, &messages)? {
+    for row in read::<IdRow>(doing, &messages)? {
         let other = found.entry(row.id).or_insert(OtherId::Message { tables: Vec::new() });
         if let OtherId::Message { tables } = other {
             tables.extend(row.name.as_deref().and_then(WorkTable::from_wh_name));
         }
     }
-    for row in read::<Found>(doing, &events)? {
+    for row in read::<IdRow>(doing, &events)? {
         let other = found.entry(row.id).or_insert(OtherId::Event { items: Vec::new() });
         if let OtherId::Event { items } = other {
             items.extend(row.name.zip(row.related));
         }
     }
     for rows in [streams, dead_letter_streams] {
-        for row in read::<Found>(doing, &rows)? {
+        for row in read::<IdRow>(doing, &rows)? {
             found.entry(row.id).or_insert(OtherId::Stream);
         }
     }
-    for row in read::<Found>(doing, &operations)? {
+    for row in read::<IdRow>(doing, &operations)? {
         found.entry(row.id).or_insert(OtherId::Operation);
     }
-    for row in read::<Found>(doing, &schedules)? {
+    for row in read::<IdRow>(doing, &schedules)? {
         found.entry(row.id).or_insert(OtherId::Schedule { stream: row.related });
     }
     for row in read::<InstanceFacts>(doing, &instances)? {
@@ -75,7 +72,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
             found.entry(instance_id).or_insert(OtherId::Instance { host_name, last_heartbeat_at, live });
         }
     }
-    for row in read::<Found>(doing, &recorded)? {
+    for row in read::<IdRow>(doing, &recorded)? {
         let message = row.related.unwrap_or(row.id);
         found.entry(row.id).or_insert(OtherId::Recorded { message });
     }

@@ -26,7 +26,7 @@ pub struct WorkCounts {
     pub failed: i64,
     /// Poison candidates of any state.
     pub poison: i64,
-    /// Rows that may need a person although no index finds them: their lease has no end, or they are late to be grouped.
+    /// Rows that may need a person but that no index finds: their lease has no expiry, or their grouping is overdue.
     pub hidden: i64,
     pub oldest: Option<Instant>,
     pub oldest_waiting: Option<Instant>,

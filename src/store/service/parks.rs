@@ -1,4 +1,4 @@
-//! What our own records say about parked rows: who parked them, and when they were scheduled before.
+//! Reads from our record who parked a row and what its schedule was before.
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -9,32 +9,27 @@ use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
 
-/// A park of ours after which, as far as our records know, nothing set the row's schedule.
+/// A park that, according to our record, was the last change to the row's schedule.
 #[derive(Clone, Debug, FromRow)]
 pub struct Park {
-    /// The message.
     pub message_id: Uuid,
     /// The table, by its short name.
     pub source_table: String,
-    /// The operation.
     pub operation_id: Uuid,
-    /// Who parked it.
     pub actor: String,
-    /// Why.
     pub reason: String,
-    /// When.
     pub started_at: Instant,
-    /// What its schedule was before.
     pub scheduled_before: Option<Instant>,
-    /// What its attempts were.
     pub attempts_before: Option<i32>,
-    /// What it was set to.
+    /// The schedule that the park set.
     pub parked_for: Option<Instant>,
 }
 
 impl Park {
-    /// Whether `row` is still as this park left it. Another schedule was set by somebody else; so was the same
-    /// one when the row was claimed in between, for nothing claims a parked row.
+    /// Whether `row` is still as this park left it.
+    ///
+    /// A different schedule means that someone else changed it. So does a claim in between, even with the same
+    /// schedule, because parked rows are never claimed.
     pub fn holds(&self, row: &WorkRow) -> bool {
         self.message_id == row.message_id
             && self.source_table == row.table.name()
@@ -43,8 +38,7 @@ impl Park {
     }
 }
 
-/// The parks of these messages that were not ended by another operation of ours; none where our records may not
-/// be read.
+/// Finds the parks of these messages that no later operation ended. Empty if our record is not readable.
 pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Park>> {
     if message_ids.is_empty() {
         return Ok(Vec::new());
@@ -55,13 +49,12 @@ pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Par
 
 const DOING: &str = "look up who parked the rows";
 
-/// The question of [`latest`].
+/// The query behind [`latest`], for batching.
 pub(super) fn ask_latest(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Inline {
     ask(tx, sql!("service/parks/latest.sql"), message_ids)
 }
 
-/// Asks whether there is anything for [`latest`] to find, to be asked together with others: a row if one of these
-/// messages was ever changed by an operation of ours.
+/// A cheap check before [`latest`], for batching. It returns a row if we ever changed one of these messages.
 pub(super) fn ask_changed(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Inline {
     ask(tx, sql!("service/parks/changed.sql"), message_ids)
 }

@@ -17,52 +17,40 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, read_keyed};
 
-/// Which of a table's rows are candidates, and after which row the page begins.
+/// Which candidates to list, and in what order.
 #[derive(Clone, Copy, Debug)]
 pub struct Candidates<'f> {
-    /// Conditions on them.
     pub filter: &'f WorkFilter,
-    /// Whether those on signature and verdict are judged ahead: it takes a look at all rows, and pays where few of very many
-    /// pass. Else the caller judges the page.
+    /// Whether to apply the signature and verdict conditions up front. That scans all rows, and pays off when few of
+    /// many match. Otherwise the caller judges each page.
     pub judged: bool,
-    /// Which of them come first.
     pub order: CandidateOrder,
 }
 
-/// What the place of a candidate in the list is made of.
+/// The sort key of a candidate.
 #[derive(Clone, Copy, Debug)]
 pub struct CandidateKey {
-    /// Its table.
     pub table: WorkTable,
     /// Attempts, or failures.
     pub tries: i32,
-    /// When it was stored.
     pub created_at: Instant,
-    /// Its id.
     pub message_id: Uuid,
 }
 
-/// A candidate with its place.
 pub type Candidate = (CandidateKey, Decoded<WorkRow>);
 
-/// After which row the page begins.
+/// The row after which a page starts.
 #[derive(Clone, Debug)]
 pub struct Start {
-    /// Attempts, or failures, of the last row shown; `None` where the order goes by time alone.
+    /// Attempts or failures of the last row shown, or `None` when sorting by time alone.
     pub tries: Option<i32>,
-    /// When it was stored.
     pub created_at: Instant,
-    /// Its id.
     pub message_id: Uuid,
-    /// Of these tables a row with the same three is still to be shown.
+    /// Tables in which a row with the same tries, time and id has not been shown yet.
     pub inclusive: Vec<WorkTable>,
 }
 
-/// The candidates of each of the tables, in no order: `limit` of each at most, the first of their table that come
-/// after `after`.
-///
-/// # Errors
-/// What the database runs into.
+/// Returns the first `limit` candidates after `after` from each table. The result is unsorted.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     candidates: Candidates<'_>,
@@ -114,24 +102,20 @@ impl FromRow<'_, PgRow> for CandidateKey {
     }
 }
 
-/// What failed rows are counted by.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CountBy {
     /// failure_reason, as its number.
     Reason,
-    /// attempts; failures of a projection, where they are counted.
+    /// Attempts, or a projection's failures if the schema counts them.
     Attempts,
-    /// Message type, or perspective.
     Type,
-    /// Destination.
     Destination,
-    /// Work table.
     Table,
     /// Tenant, as the scope of the message or its event names it.
     Tenant,
-    /// The group of age, as `width_bucket` numbers it.
+    /// The age bucket, as numbered by `width_bucket`.
     Age,
-    /// Nothing but the error text.
+    /// The error text alone.
     Error,
 }
 
@@ -150,27 +134,20 @@ impl CountBy {
     }
 }
 
-/// Failed rows that have the key in common, and the error text where that was asked for.
+/// Failed rows with the same key and, if requested, the same error text.
 #[derive(Clone, Debug, FromRow)]
 pub struct Counted {
-    /// What they were counted by.
     pub key: Option<String>,
-    /// Their error.
     pub error: Option<String>,
-    /// How many.
     pub count: i64,
-    /// When the oldest was stored.
     pub oldest: Instant,
-    /// When the newest was stored.
     pub newest: Instant,
 }
 
-/// Counts the failed rows of the three tables: Failed bit, unprocessed. `take` gets one group of one table at a
-/// time, so that memory does not grow with the number of error texts; by error they have
-/// one error text each.
+/// Counts the unprocessed rows with the Failed bit in all three tables.
 ///
-/// # Errors
-/// What the database runs into.
+/// Each table's groups are streamed to `take`, so memory does not grow with the number of error texts. Counting by
+/// error yields one group per text.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &WorkFilter,

@@ -11,14 +11,13 @@ use crate::store::postgres::failure::RULE;
 use crate::store::postgres::names::quoted;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// A privilege that a verb needs on something that is there.
+/// A privilege that a verb needs on an existing object.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
 pub struct Privilege {
     /// `read`, `audit` (reading the record), or the verb of a change.
     pub verb: String,
     /// `schema`, `table`, `sequence` or `function`.
     pub kind: String,
-    /// The schema that it is in.
     pub schema: String,
     /// The object with its schema, quoted; a function with its arguments.
     pub object: String,
@@ -28,35 +27,34 @@ pub struct Privilege {
     pub held: bool,
 }
 
-/// The tables in which work waits.
 const WORK: [&str; 4] = ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events"];
-/// What tells who is alive (facts §1.7).
+/// The functions that decide which instances are alive (facts §1.7).
 const ALIVE: [&str; 2] = [RULE, "wh_live_instance_ids"];
-/// Changes of rows of the work tables that stay there.
+/// Verbs that update work rows in place.
 const WORK_VERBS: [&str; 4] = ["park", "unpark", "retry", "release"];
-/// Changes of dead letters that stay there.
+/// Verbs that change dead letters without moving them to a work table.
 const DEAD_LETTER_VERBS: [&str; 9] =
     ["hold", "unhold", "give-up", "retry-by-service", "note", "sweep", "release-cohort", "purge", "restore"];
 
-/// What repairs sagas, and holds their messages before.
+/// Verbs that repair sagas, after holding their messages.
 const REPAIR_VERBS: [&str; 3] = ["compensate", "complete", "reconcile"];
-/// What writes findings: a check, which records what it sees, and a person.
+/// Verbs that write findings.
 const FINDING_VERBS: [&str; 2] = ["invariant check", "finding resolve"];
 
-/// What a second person does, who may have no other verb.
+/// The verb of an approver, who may have no other.
 pub const APPROVE: &str = "approve";
 
-/// Sending what the service's functions queue in a change; without it the service does, a little later.
+/// Sends the notifications that the service's functions queue during a change. Without this privilege, the service
+/// sends them a little later.
 pub const RING: &str = "ring";
 
-/// Whom privileges are for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Purpose {
-    /// Looking alone.
+    /// Reading only.
     Looking,
-    /// Looking, and every change but approving those of others.
+    /// Reading and making changes, but not approving them.
     Acting,
-    /// Looking, and approving what others planned.
+    /// Reading, and approving the plans of others.
     Approving,
 }
 
@@ -70,8 +68,10 @@ impl Purpose {
     }
 }
 
-/// Needs besides what is read: verb, kind, name, privilege; not what the functions that they call need in turn. No verb needs
-/// to write the audit itself. Without `dead_letters` in the schema the verbs on them are no verbs there.
+/// Lists the privileges needed beyond reading, as (verb, kind, name, privilege).
+///
+/// It excludes what called functions need in turn. No verb needs direct write access to the audit. Dead letter verbs
+/// are omitted unless `dead_letters` is set.
 fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static str, &'static str)> {
     let mut needs = BTreeSet::new();
     let mut table = |verb: &'static str, name: &'static str, privileges: &[&'static str]| {
@@ -100,7 +100,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     }
     table("edit", "wh_dead_letters", &["DELETE"]);
     table("import", "wh_dead_letters", &["INSERT"]);
-    // Purged rows are locked before they go.
+    // Purged rows are locked before they are deleted.
     table("purge", "wh_dead_letters", &["DELETE"]);
     table("restore", "wh_dead_letters", &["INSERT"]);
     for verb in FINDING_VERBS {
@@ -118,7 +118,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     for &verb in changes.clone() {
         table(verb, "operations", &["INSERT", "UPDATE"]);
         table(verb, "items", &["INSERT", "UPDATE"]);
-        // A claim is a row lock, and who may not update may not lock.
+        // A claim is a row lock, and locking requires UPDATE.
         table(verb, "members", &["INSERT", "UPDATE", "DELETE"]);
     }
     let mut call = |verb: &'static str, names: &[&'static str]| {
@@ -160,7 +160,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     needs
 }
 
-/// What the verbs need on the service of the transaction, and whether the session's role has it.
+/// Lists the privileges that each verb needs on this service, and whether the session's role has them.
 pub async fn needed(tx: &mut ReadTx<'_>) -> Result<Vec<Privilege>> {
     let needs = needs(tx.capabilities().dead_letters());
     let column = |pick: fn(&(&'static str, &'static str, &'static str, &'static str)) -> &'static str| {
@@ -177,12 +177,12 @@ pub async fn needed(tx: &mut ReadTx<'_>) -> Result<Vec<Privilege>> {
     tx.rows("look at the privileges", needed).await
 }
 
-/// Whether our own schema is among what is needed.
+/// Whether any of the privileges are on our own schema.
 pub fn cover_our_schema(privileges: &[Privilege]) -> bool {
     privileges.iter().any(|privilege| privilege.schema == "whizbang_operator")
 }
 
-/// The GRANT statements that give a role those of these privileges that it needs for a purpose.
+/// Builds the GRANT statements that a role needs for a purpose.
 pub fn grants(privileges: &[Privilege], role: &str, purpose: Purpose) -> String {
     let role = quoted(role);
     let needed = by_object(privileges.iter().filter(|privilege| purpose.covers(&privilege.verb)));
@@ -197,7 +197,7 @@ struct Role {
     role: String,
 }
 
-/// The GRANT statements without which the role of the session cannot do what a verb does.
+/// Returns the GRANT statements that the session's role still needs for a verb.
 pub async fn missing(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
     let Role { role } =
         tx.row("ask who is connected", statement(sql!("service/privileges/role.sql"))).await?;
@@ -219,7 +219,7 @@ pub async fn missing(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
         .collect())
 }
 
-/// Kind, object, and all its privileges, as a GRANT names them.
+/// Groups privileges into (kind, object, privileges), spelled as in a GRANT.
 fn by_object<'a>(privileges: impl Iterator<Item = &'a Privilege>) -> Vec<(String, &'a str, String)> {
     let mut objects: BTreeMap<(usize, &str), BTreeSet<&str>> = BTreeMap::new();
     for one in privileges {

@@ -1,5 +1,4 @@
-//! What the database knows about dead letters that are to be replayed; changes nothing.
-//! [`crate::domain::replay`] judges it.
+//! Reads the facts about dead letters that [`crate::domain::replay`] needs to judge a replay.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -10,12 +9,12 @@ use uuid::Uuid;
 use super::dead_letters::ERROR_TEXT;
 use super::filters::on_events;
 use super::instances;
-use super::replay_owners::{Found, with_records};
+use super::replay_owners::{ReplayCandidates, with_records};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::message;
-use crate::domain::replay::facts::{Before, Body, Details, Event, Habits};
+use crate::domain::replay::facts::{BeforeImage, Body, Details, Event, Habits};
 use crate::domain::replay::held::held;
-use crate::domain::replay::order::{Cursor, Later};
+use crate::domain::replay::order::{Cursor, LaterMessages};
 use crate::domain::replay::ownership::Owner;
 use crate::domain::replay::placement::Neighbours;
 use crate::domain::signature::{ErrorSignature, signature};
@@ -23,7 +22,7 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, statement};
 
-/// How many of the newest rows of each table are looked at for what a type usually carries.
+/// How many recent rows per table are sampled to learn what is usual for a message type.
 const SAMPLE: i64 = 5_000;
 
 #[derive(FromRow)]
@@ -51,10 +50,10 @@ struct DetailsRow {
     held_notes: Option<String>,
 }
 
-/// What the rows of these dead letters and their surroundings say; apart, why it cannot be read.
+/// Reads the details of these dead letters and related rows. Decoding failures are returned separately.
 pub async fn details(
     tx: &mut ReadTx<'_>,
-    found: &Found,
+    found: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, Details>, BTreeMap<Uuid, String>)> {
     let image = |id: &Uuid| found.images.get(id).copied();
@@ -69,7 +68,7 @@ pub async fn details(
         .into_iter()
         .map(|row| {
             let id = row.dead_letter_id;
-            let before = found.images.get(&id).map(|&(operation_id, ordinal)| Before {
+            let before = found.images.get(&id).map(|&(operation_id, ordinal)| BeforeImage {
                 operation_id,
                 ordinal,
                 created_at: row.before_created_at,
@@ -83,7 +82,7 @@ pub async fn details(
 }
 
 impl DetailsRow {
-    fn details(self, before: Option<Before>, event_id: Option<Uuid>) -> Details {
+    fn details(self, before: Option<BeforeImage>, event_id: Option<Uuid>) -> Details {
         let event = self.event_version.zip(self.event_created_at).map(|(version, created_at)| Event {
             version,
             stamped: self.event_stamped.unwrap_or_default(),
@@ -121,8 +120,12 @@ impl DetailsRow {
     }
 }
 
-/// Looks for bodies that the dead letters lack in the event store.
-async fn bodies(tx: &mut ReadTx<'_>, found: &Found, details: &mut BTreeMap<Uuid, Details>) -> Result<()> {
+/// Looks in the event store for bodies that the dead letters lack.
+async fn bodies(
+    tx: &mut ReadTx<'_>,
+    found: &ReplayCandidates,
+    details: &mut BTreeMap<Uuid, Details>,
+) -> Result<()> {
     let lacking: BTreeMap<Uuid, Uuid> = found
         .candidates
         .iter()
@@ -169,19 +172,19 @@ struct LaterRow {
     waits: bool,
 }
 
-/// What waits around these messages, and what is known of the later ones.
+/// Waiting and later messages in the streams of some dead letters.
 #[derive(Clone, Debug, Default)]
 pub struct Surroundings {
-    /// Waiting rows, by dead letter of an outbox row.
+    /// Waiting rows, by outbox dead letter.
     pub neighbours: BTreeMap<Uuid, Neighbours>,
     /// Later messages, by dead letter.
-    pub later: BTreeMap<Uuid, Later>,
+    pub later: BTreeMap<Uuid, LaterMessages>,
 }
 
 impl Surroundings {
-    /// What is known of later messages than that of a dead letter.
-    pub fn later_of(&self, dead_letter: Uuid, details: &Details) -> Later {
-        Later {
+    /// What is known about the messages that follow this dead letter's message.
+    pub fn later_of(&self, dead_letter: Uuid, details: &Details) -> LaterMessages {
+        LaterMessages {
             version: details.event.map(|event| event.version),
             cursor: details.cursor,
             ..self.later.get(&dead_letter).copied().unwrap_or_default()
@@ -190,7 +193,11 @@ impl Surroundings {
 }
 
 /// Looks at the streams of these dead letters.
-pub async fn surroundings(tx: &mut ReadTx<'_>, found: &Found, ids: &[Uuid]) -> Result<Surroundings> {
+pub async fn surroundings(
+    tx: &mut ReadTx<'_>,
+    found: &ReplayCandidates,
+    ids: &[Uuid],
+) -> Result<Surroundings> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let mut known = Surroundings::default();
     let doing = "look at the streams";
@@ -224,13 +231,13 @@ pub async fn surroundings(tx: &mut ReadTx<'_>, found: &Found, ids: &[Uuid]) -> R
                 dead_after: row.dead_after,
                 ties_by_id: row.ties_by_id,
             };
-            let later = Later {
+            let later = LaterMessages {
                 leased: row.leased,
                 held: row.held,
                 mixed: row.mixed,
                 waits: row.waits,
                 version_gone: row.version_gone,
-                ..Later::default()
+                ..LaterMessages::default()
             };
             known.neighbours.insert(row.dead_letter_id, neighbours);
             known.later.insert(row.dead_letter_id, later);
@@ -242,7 +249,7 @@ pub async fn surroundings(tx: &mut ReadTx<'_>, found: &Found, ids: &[Uuid]) -> R
         let events: Vec<Option<Uuid>> = perspective.iter().map(|id| found.events.get(id).copied()).collect();
         let ask = statement(sql!("service/replay/later_items.sql")).bind(perspective).bind(events).bind(live);
         for row in tx.rows::<LaterRow>(doing, ask).await? {
-            let later = Later { leased: row.leased, waits: row.waits, ..Later::default() };
+            let later = LaterMessages { leased: row.leased, waits: row.waits, ..LaterMessages::default() };
             known.later.insert(row.dead_letter_id, later);
         }
     }
@@ -255,7 +262,7 @@ struct HabitsRow {
     is_event: Option<bool>,
 }
 
-/// What is known of these types of inbox messages, by type.
+/// Learns what is usual for each of these inbox message types.
 pub async fn habits(tx: &mut ReadTx<'_>, types: &BTreeSet<String>) -> Result<BTreeMap<String, Habits>> {
     if types.is_empty() {
         return Ok(BTreeMap::new());
@@ -280,9 +287,13 @@ struct Death {
     error_text: Option<String>,
 }
 
-/// How often each of these dead letters' messages died as it did last: same source, signature, generation.
-/// Dead letters that we replayed and the service has deleted since count as well.
-pub async fn deaths(tx: &mut ReadTx<'_>, found: &Found, ids: &[Uuid]) -> Result<BTreeMap<Uuid, usize>> {
+/// Counts how often each message died with the same source, signature and generation as last time. This includes dead
+/// letters that we replayed and the service has since deleted.
+pub async fn deaths(
+    tx: &mut ReadTx<'_>,
+    found: &ReplayCandidates,
+    ids: &[Uuid],
+) -> Result<BTreeMap<Uuid, usize>> {
     let asked: BTreeSet<Uuid> = ids.iter().copied().collect();
     let mut of_message: BTreeMap<Uuid, Vec<&DeadLetter>> = BTreeMap::new();
     for candidate in found.candidates.iter().filter(|candidate| candidate.owner != Owner::Foreign) {
@@ -311,7 +322,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, found: &Found, ids: &[Uuid]) -> Result<
         let deleted = former.remove(&message).unwrap_or_default();
         for &letter in letters.iter().filter(|letter| asked.contains(&letter.dead_letter_id)) {
             let error = errors.get(&letter.dead_letter_id);
-            // Who says nothing, or was taken out before it failed, did not die of the same thing.
+            // An uninformative error, or a message removed before it failed, does not count as the same death.
             let known = matches!(error, Some(Some(Some(_))));
             let others = letters.iter().filter(|other| other.dead_letter_id != letter.dead_letter_id);
             let still_there = others.filter(|other| {
@@ -338,17 +349,14 @@ struct ErrorText {
     text: Option<String>,
 }
 
-/// The error texts of these dead letters, their first characters; those without one are left out.
-///
-/// # Errors
-/// What the database runs into.
+/// Reads the start of each dead letter's error text, omitting those without one.
 pub async fn error_texts(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<BTreeMap<Uuid, String>> {
     let ask = statement(sql!("service/replay/error_texts.sql")).bind(ids).bind(ERROR_TEXT);
     let found: Vec<ErrorText> = tx.rows("read the errors", ask).await?;
     Ok(found.into_iter().filter_map(|row| Some((row.id, row.text?))).collect())
 }
 
-/// What the errors of these dead letters are compared by: none, one that says nothing, or its signature.
+/// Classifies each dead letter's error for comparison: absent, uninformative, or a signature.
 async fn errors(
     tx: &mut ReadTx<'_>,
     ids: Vec<Uuid>,

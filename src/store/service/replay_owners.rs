@@ -1,5 +1,5 @@
-//! Which dead letters ids mean, and whose they are, by the evidence of this schema and, where the database
-//! has others, of those; changes nothing. [`crate::domain::replay::ownership`] judges it.
+//! Resolves ids to dead letters and gathers evidence of which service owns them, from this schema and any others.
+//! [`crate::domain::replay::ownership`] judges the evidence.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,7 +15,7 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// A statement that looks into our own records, where there are any: a preview may come before `migrate run`.
+/// Builds a statement that reads our record if it exists. A preview may run before `migrate run`.
 macro_rules! with_records {
     ($tx:expr, $file:literal) => {
         match $tx.capabilities().operator_schema {
@@ -26,23 +26,22 @@ macro_rules! with_records {
 }
 pub(super) use with_records;
 
-/// The dead letters that ids mean and all others of their messages, with what is known beside them.
+/// The requested dead letters and all others of the same messages, with related facts.
 #[derive(Clone, Debug, Default)]
-pub struct Found {
-    /// The dead letters with whose they are, in the order of their messages.
+pub struct ReplayCandidates {
+    /// The dead letters and their ownership, sorted by message.
     pub candidates: Vec<Candidate>,
-    /// Those that cannot be read, of which nothing more is known.
     pub unreadable: Vec<UnreadableLetter>,
-    /// The messages of dead letters.
+    /// Message ids, by dead letter.
     messages: BTreeMap<Uuid, Uuid>,
-    /// Before-images of ours, by dead letter: operation and item.
+    /// The operation and item that hold our before-image, by dead letter.
     pub(in crate::store) images: BTreeMap<Uuid, (Uuid, i32)>,
     /// The events of projection items, by dead letter.
     pub(super) events: BTreeMap<Uuid, Uuid>,
 }
 
-impl Found {
-    /// The dead letters of the message that an id means, as a dead letter's or else as its own.
+impl ReplayCandidates {
+    /// Returns all dead letters of a message. `id` is tried as a dead letter id first, then as a message id.
     pub fn of(&self, id: Uuid) -> &[Candidate] {
         let message = self.messages.get(&id).copied().unwrap_or(id);
         let of = |candidate: &Candidate| candidate.letter.source_id;
@@ -64,13 +63,10 @@ struct EvidenceRow {
     event_id: Option<Uuid>,
 }
 
-/// Finds the dead letters that ids mean, as their own or as message ids, and whose they are.
-///
-/// # Errors
-/// Schema (7) where there are no dead letters.
-pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Found> {
+/// Finds dead letters by dead letter id or message id, and determines who owns them.
+pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates> {
     let (letters, unreadable) = dead_letters::of_same_messages(tx, ids).await?;
-    let mut found = Found { unreadable, ..Found::default() };
+    let mut found = ReplayCandidates { unreadable, ..ReplayCandidates::default() };
     let mut evidence = here(tx, &letters, &mut found).await?;
     elsewhere(tx, &letters, &found.events, &mut evidence).await?;
     let service = tx.capabilities().service.clone();
@@ -81,7 +77,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Found> {
         *died = (*died).max((letter.dead_lettered_at, letter.dead_letter_id));
     }
     for letter in letters {
-        // A trigger holds what a newer dead letter of the message supersedes (facts §6.32).
+        // A trigger holds a dead letter once a newer one of the same message supersedes it (facts §6.32).
         let settled = settles
             && letter.recovery_status == RecoveryStatus::HELD
             && letter.disposition == Disposition::HOLD_INDEFINITELY
@@ -101,11 +97,11 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Found> {
     Ok(found)
 }
 
-/// What this service's own schema tells of the owners.
+/// Gathers evidence of ownership from this service's schema.
 async fn here(
     tx: &mut ReadTx<'_>,
     letters: &[DeadLetter],
-    found: &mut Found,
+    found: &mut ReplayCandidates,
 ) -> Result<BTreeMap<Uuid, Evidence>> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
     let mut evidence: BTreeMap<Uuid, Evidence> = BTreeMap::new();
@@ -149,7 +145,7 @@ async fn here(
 }
 
 #[derive(FromRow)]
-struct Elsewhere {
+struct OtherSchema {
     schema: String,
     service: bool,
     dead_letters: bool,
@@ -168,7 +164,7 @@ struct Traces {
     traces: bool,
 }
 
-/// What other services of the database, and the dead letters that a migration left in public, tell.
+/// Gathers evidence from other services, and from dead letters that a migration left in public.
 async fn elsewhere(
     tx: &mut ReadTx<'_>,
     letters: &[DeadLetter],
@@ -184,7 +180,7 @@ async fn elsewhere(
         return Ok(());
     }
     let ask = statement(sql!("service/replay/elsewhere.sql")).bind(others).bind(public_may_have_copies);
-    for schema in tx.rows::<Elsewhere>("look for other services", ask).await? {
+    for schema in tx.rows::<OtherSchema>("look for other services", ask).await? {
         if !(schema.dead_letters || schema.service && schema.traces) {
             continue;
         }
@@ -199,7 +195,7 @@ async fn elsewhere(
 
 async fn look_into(
     tx: &mut ReadTx<'_>,
-    schema: &Elsewhere,
+    schema: &OtherSchema,
     letters: &[DeadLetter],
     events: &BTreeMap<Uuid, Uuid>,
     evidence: &mut BTreeMap<Uuid, Evidence>,

@@ -1,6 +1,7 @@
-//! Waking the service's instances, so that a change takes effect at once and not at their next poll
-//! (facts §5). Our own rings are sent by the transaction itself: they are delivered when it commits, and never
-//! when it is rolled back. The service's functions and triggers may only queue theirs, which are sent after it.
+//! Wakes the service's instances so that a change takes effect before their next poll (facts §5).
+//!
+//! Our own notifications are part of the transaction, so they are delivered only if it commits. The service's functions
+//! and triggers may only queue theirs, which we send after the commit.
 
 use std::collections::BTreeSet;
 
@@ -23,14 +24,14 @@ pub const DEAD_LETTER: &str = "deadletter";
 pub enum Rung {
     /// The owner of every stream.
     Owners,
-    /// So many live instances, because a row has no stream or its stream no live owner.
+    /// All live instances, with their count. Used if a row has no stream or its stream has no live owner.
     Everyone(usize),
-    /// Nobody lives: the rows wait for the next poll of an instance to come.
+    /// No instance is alive, so the rows wait until one starts and polls.
     Nobody,
 }
 
 impl Rung {
-    /// As a short phrase for a report, which is as true of a dry run: that rings nobody.
+    /// A short phrase for reports. It must also be true of a dry run, which wakes nobody.
     pub fn phrase(self) -> String {
         match self {
             Self::Owners => "the instance that owns the stream is notified".to_owned(),
@@ -41,14 +42,14 @@ impl Rung {
     }
 }
 
-/// Wakes the owners of the streams of rows of one table; every live instance where a row has no stream
-/// (`None`) or its stream has no live owner.
+/// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`) or a stream has no live
+/// owner.
 pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uuid>]) -> Result<Rung> {
     let owned: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let owned: Vec<Uuid> = owned.into_iter().collect();
     let doing = "ring the owners of the streams";
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    // Where partitions have owners, a stream names who claimed it last (facts §1.6).
+    // With partition ownership, a stream only records who claimed it last (facts §1.6).
     let named = !tx.capabilities().table("wh_partition_ownership");
     let owners = match owned.is_empty() || !named {
         true => Inline::new(""),
@@ -59,7 +60,7 @@ pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uu
     if live.is_empty() {
         return Ok(Rung::Nobody);
     }
-    let any_unowned = !named || read::<Here>(doing, &any_unowned)?.iter().any(|answer| answer.here);
+    let any_unowned = !named || read::<UnownedRow>(doing, &any_unowned)?.iter().any(|answer| answer.here);
     if streams.iter().all(Option::is_some) && !any_unowned {
         return Ok(Rung::Owners);
     }
@@ -67,15 +68,15 @@ pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uu
     Ok(Rung::Everyone(live.len()))
 }
 
-/// Wakes every live instance; gives their number.
+/// Wakes every live instance and returns how many there are.
 pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &str) -> Result<usize> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     ring(tx, payload, &live).await?;
     Ok(live.len())
 }
 
-/// Sends what the service's functions queued in the transaction, which is committed already. Where that fails, the next call
-/// of any instance sends it, and a change that was made has not failed.
+/// Sends the notifications that the service's functions queued in a committed transaction. Errors are ignored, because
+/// the change succeeded and the next call by any instance sends them.
 pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limits) {
     if committed.capabilities().function("ring_doorbells") {
         committed.settle_again(limits);
@@ -91,6 +92,6 @@ async fn ring(tx: &mut AuditedTx<'_>, payload: &str, instances: &[Uuid]) -> Resu
 }
 
 #[derive(FromRow)]
-struct Here {
+struct UnownedRow {
     here: bool,
 }

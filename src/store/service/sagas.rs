@@ -1,4 +1,4 @@
-//! Sagas, read by the queries of the configuration. Each function is one such query, and wants a transaction of its own.
+//! Reads sagas with the configured queries. Each function runs one such query and needs its own transaction.
 
 pub mod messages;
 
@@ -16,10 +16,7 @@ use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 
-/// Gives every saga of a definition to `take`, in the order of its query, as they arrive.
-///
-/// # Errors
-/// What the server says to the query; configuration (78) where it has no column `saga_id`.
+/// Streams every saga of a definition to `take`, in query order. A missing `saga_id` column is a configuration error.
 pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl FnMut(Saga)) -> Result<()> {
     let mut nameless = None;
     let query = ConfiguredQuery {
@@ -36,10 +33,7 @@ pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl F
     nameless.map_or(Ok(()), Err)
 }
 
-/// The sagas with these ids, in no order. An index on the column behind `saga_id` serves it.
-///
-/// # Errors
-/// As [`each`].
+/// Finds sagas by id, in no particular order. It can use an index on the column behind `saga_id`.
 pub async fn find(tx: &mut ReadTx<'_>, definition: &Definition, ids: &[String]) -> Result<Vec<Saga>> {
     let doing = doing(definition);
     let (file, fits) = among(&id_type(tx, &doing, &definition.query).await?);
@@ -57,11 +51,9 @@ pub async fn find(tx: &mut ReadTx<'_>, definition: &Definition, ids: &[String]) 
     rows.into_iter().map(|row| read(definition, row)).collect()
 }
 
-/// As [`find`], within a transaction that goes on: the query can change nothing there, and what it runs into, the inner
-/// error, ends with it.
+/// Like [`find`], but in a read-only savepoint so that the transaction can continue.
 ///
-/// # Errors
-/// Where the database cannot be reached any more.
+/// The inner error is the query's. The outer error means that the database is unreachable.
 pub async fn find_apart(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
@@ -70,10 +62,7 @@ pub async fn find_apart(
     apart(tx, async |tx| find(tx, definition, ids).await).await
 }
 
-/// As [`find_apart`], for every saga of a definition.
-///
-/// # Errors
-/// As [`find_apart`].
+/// Like [`find_apart`], for every saga of a definition.
 pub async fn each_apart(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
@@ -98,10 +87,8 @@ async fn apart<T>(
     }
 }
 
-/// The steps of a saga, by the definition's query of them, in its order; `None` where it has none.
-///
-/// # Errors
-/// What the server says to the query; configuration (78) for a row that names no step.
+/// Reads a saga's steps in query order, or returns `None` if no steps query is configured. A row without a step name is
+/// a configuration error.
 pub async fn steps(tx: &mut ReadTx<'_>, definition: &Definition, saga_id: &str) -> Result<Option<Vec<Step>>> {
     let Some(sql) = &definition.steps else { return Ok(None) };
     let arguments = &[saga_id];
@@ -114,14 +101,11 @@ pub async fn steps(tx: &mut ReadTx<'_>, definition: &Definition, saga_id: &str) 
     rows.into_iter().map(|row| Step::read(row).ok_or_else(nameless)).collect::<Result<_>>().map(Some)
 }
 
-/// More than a saga has.
+/// A limit that no real saga reaches.
 const MOST_STEPS: i64 = 10_000;
 
-/// The answer of a probe in SQL (`$1` is the saga's id, as text): one row with a column `durable`, and perhaps `unique`;
-/// with it the other columns, as JSON.
-///
-/// # Errors
-/// What the server says to the statement.
+/// Runs an SQL probe with the saga id as text in `$1`. The probe returns one row with a `durable` column and optionally
+/// `unique`. Other columns are returned as JSON.
 pub async fn ask(
     tx: &mut ReadTx<'_>,
     probe: &str,
@@ -147,7 +131,7 @@ pub async fn ask(
     }
 }
 
-/// The type of the column `saga_id`, which tells how it is compared without going round its index.
+/// Finds the type of `saga_id`, so that ids can be compared without bypassing its index.
 async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String> {
     #[derive(FromRow)]
     struct Type {
@@ -157,7 +141,7 @@ async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String
     Ok(tx.row::<Type>(doing, sqlx::query(AssertSqlSafe(sql)).persistent(false)).await?.name)
 }
 
-/// What compares ids with a column of a type, and which ids can be of it at all.
+/// Returns the SQL that matches ids against a column of this type, and a test for ids that are valid for the type.
 fn among(id_type: &str) -> (&'static str, fn(&str) -> bool) {
     match id_type {
         "uuid" => (sql!("service/sagas/among_uuids.sql"), |id| parse_uuid(id).is_ok()),

@@ -1,4 +1,4 @@
-//! Settings of the service that decide what becomes of rows (facts §1.14).
+//! Service settings that affect what happens to rows (facts §1.14).
 
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use crate::store::postgres::read::{ReadTx, statement};
 
 const DAY: u64 = 86_400;
 const INBOX_RETENTION: &str = "stuck_inbox_retention_days";
-/// What the service uses where the setting is missing (facts §6.11).
+/// The service's default (facts §6.11).
 const STUCK_INBOX_RETENTION_DAYS: u64 = 7;
 
 #[derive(FromRow)]
@@ -17,11 +17,8 @@ struct Setting {
     value: String,
 }
 
-/// How long an inbox row that nobody leases is kept after it was received; maintenance deletes it then,
-/// whatever waits in it.
-///
-/// # Errors
-/// Configuration (78) where the service's setting is no number of days; what the database runs into.
+/// How long after receipt maintenance deletes an unleased inbox row, even an unprocessed one. A setting that is not a
+/// number of days is a configuration error.
 pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let days = |days: u64| Duration::from_secs(days.saturating_mul(DAY));
     if !tx.capabilities().table("wh_settings") {

@@ -1,7 +1,7 @@
-//! Streams: which one an id leads to, and what an explanation of it has to know.
+//! Resolves ids to streams and reads the facts needed to explain a stream.
 //!
-//! Era C has no index that finds all outbox rows of a stream, only the scheduled ones. So what blocks is read by
-//! index first, and what needs a scan comes last, under a time limit of its own.
+//! Era C indexes only the scheduled outbox rows of a stream. So blocking rows are read first, by index, and scans run
+//! last under their own time limit.
 
 mod blocked;
 mod occurrence;
@@ -10,11 +10,11 @@ mod resolve;
 mod rows;
 mod timeline;
 
-pub use blocked::{Blocked, BlockedFilter, Place, Surveyed, ask_large_tables, blocked};
+pub use blocked::{Blocked, BlockedFilter, BlockedLanes, Place, ask_large_tables, blocked};
 pub use oldest::oldest;
 pub use resolve::{Resolved, Subject, resolve};
 pub use rows::surrounded;
-pub use timeline::{Entry, EntryKey, What, matching, timeline};
+pub use timeline::{Entry, EntryContent, EntryKey, matching, timeline};
 
 use std::time::Duration;
 
@@ -32,26 +32,23 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read, read_ids};
 
-/// Rows of each sort (blocking, earliest) that are fetched whole.
+/// How many rows of each kind (blocking, earliest) are fetched in full.
 const EACH: i32 = 20;
 
 /// How far to search.
 #[derive(Clone, Copy, Debug)]
 pub struct Search {
-    /// Time limit of each search that no index serves.
+    /// The time limit for each unindexed search.
     pub scan_limit: Duration,
-    /// The limit was asked for, so that even a large table is searched.
+    /// Whether the user set the limit, in which case large tables are scanned too.
     pub asked: bool,
 }
 
-/// What was found out about a stream.
 #[derive(Clone, Debug)]
-pub struct Examined {
-    /// What the id is.
+pub struct StreamFacts {
     pub resolved: Resolved,
-    /// What surrounds its rows.
     pub circumstances: Circumstances,
-    /// Its lanes that have rows.
+    /// The lanes that have rows.
     pub lanes: Vec<LaneFacts>,
     /// What was not searched, as sentences.
     pub gaps: Vec<String>,
@@ -71,32 +68,29 @@ struct LaneRow {
 }
 
 /// What is known of a stream apart from its rows.
-struct Known {
+struct StreamSummary {
     is_stream: bool,
     dead_letters: i64,
     any_dead_letter: bool,
     large_inbox: bool,
 }
 
-columns!(Known { is_stream, dead_letters, any_dead_letter, large_inbox });
+columns!(StreamSummary { is_stream, dead_letters, any_dead_letter, large_inbox });
 
-/// What a first look at an id finds, taken for a stream.
-struct Look {
-    known: Known,
+/// The result of the first batch, which assumes that the id is a stream.
+struct FirstBatch {
+    known: StreamSummary,
     lanes: Vec<LaneRow>,
 }
 
-/// What an explanation of what `id` leads to has to know: a stream, or the stream of a message, an event or a
-/// dead letter.
-///
-/// # Errors
-/// What the database runs into; a search that exceeds its own limit is a gap, no error.
-pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<Examined> {
-    // Nearly always it is a stream, and then nothing else needs to be asked.
+/// Reads the facts needed to explain a stream, given its id or that of a message, event or dead letter. A search that
+/// exceeds its own time limit is reported as a gap rather than an error.
+pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<StreamFacts> {
+    // The id is almost always a stream, in which case it needs no resolving.
     let [known, outbox, inbox, perspective] = ask(tx, id);
     let asked = [known, outbox, inbox, perspective, instances::ask(tx)];
     let [known, outbox, inbox, perspective, instances] = tx.batch(LOOKING, asked).await?;
-    let mut look = Look::read([known, outbox, inbox, perspective])?;
+    let mut look = FirstBatch::read([known, outbox, inbox, perspective])?;
     let resolved = if look.known.is_stream || !look.lanes.is_empty() {
         Resolved::stream(look.known.dead_letters)
     } else {
@@ -107,26 +101,26 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<Ex
         && stream != id
     {
         let asked = ask(tx, stream);
-        look = Look::read(tx.batch(LOOKING, asked).await?)?;
+        look = FirstBatch::read(tx.batch(LOOKING, asked).await?)?;
     }
     let mut circumstances = around(tx, read(instances::DOING, &instances)?);
     circumstances.promotion = promotion(tx, look.known.any_dead_letter).await?;
-    let mut examined = Examined { resolved, circumstances, lanes: Vec::new(), gaps: Vec::new() };
+    let mut examined = StreamFacts { resolved, circumstances, lanes: Vec::new(), gaps: Vec::new() };
     match subject {
         Subject::Message(message) => examine_message(tx, message, &mut examined).await?,
         Subject::Stream(stream) => {
-            // Before the searches that may run into their limit, and end the transaction with that.
+            // Do this before the scans, because a timeout aborts the transaction.
             let asked = if stream == id { Vec::new() } else { surrounded(tx, &[id], None).await? };
             examine_stream(tx, stream, look, search, &mut examined).await?;
             let asked = asked.into_iter().filter_map(|(_, row)| row.read());
-            asked.for_each(|row| ask_for(&mut examined.lanes, row));
+            asked.for_each(|row| add_requested_row(&mut examined.lanes, row));
         }
     }
     Ok(examined)
 }
 
-/// Puts the row that somebody asked for to its lane.
-fn ask_for(lanes: &mut [LaneFacts], row: RowFacts) {
+/// Adds the requested row to its lane.
+fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
     let lane = Lane { table: row.row.table, perspective: row.row.perspective_name.clone() };
     if let Some(facts) = lanes.iter_mut().find(|facts| facts.lane == lane && row.row.processed_at.is_none()) {
         facts.asked = Some(row.row.message_id);
@@ -136,7 +130,7 @@ fn ask_for(lanes: &mut [LaneFacts], row: RowFacts) {
 
 const LOOKING: &str = "look at the stream";
 
-/// What is to be asked of a stream at first: what is known of it, and the lanes of each table as far as indexes find them.
+/// The first batch of queries: the stream's summary, and each table's lanes as far as indexes find them.
 fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Inline; 4] {
     let capabilities = tx.capabilities();
     let known = on_any_dead_letters!(capabilities.dead_letters(), "service/streams/known.sql");
@@ -160,7 +154,7 @@ const fn inbox_lane(split: bool) -> &'static str {
     on_inbox!(split, sql!("service/streams/inbox_lane.sql"))
 }
 
-impl Look {
+impl FirstBatch {
     fn read([known, outbox, inbox, perspective]: [Vec<PgRow>; 4]) -> Result<Self> {
         let known = read(LOOKING, &known)?.pop().ok_or_else(|| Error::bug("nothing was said of a stream"))?;
         let mut lanes = Vec::new();
@@ -171,7 +165,7 @@ impl Look {
     }
 }
 
-/// What a promotion needs. Where the only service has any dead letter, that one's generation serves.
+/// Works out what a promotion needs. If this is the only service, any existing dead letter can supply the generation.
 async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promotion> {
     let capabilities = tx.capabilities();
     if !capabilities.dead_letters() {
@@ -182,10 +176,7 @@ async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promoti
     Ok(if told { Promotion::Ready } else { Promotion::NeedsGeneration })
 }
 
-/// The instances and rules that hold for all rows of the service, with who owns streams.
-///
-/// # Errors
-/// What the database runs into.
+/// Reads the service-wide facts: instances, rules and stream owners.
 pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     let asked = ask_circumstances(tx);
     let [instances, holders, hogs, unstamped, partitions] = tx.batch(instances::DOING, asked).await?;
@@ -198,14 +189,14 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     Ok(around)
 }
 
-/// The questions of [`circumstances`].
+/// The queries behind [`circumstances`], for batching.
 pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Inline; 5] {
     [instances::ask(tx), holders(tx), hogs(tx), hindrances::unstamped(tx), hindrances::partitions(tx)]
 }
 
 const HOLDERS: &str = "see who owns streams";
 
-/// Asks who owns streams, which matters to inbox rows without one where the inbox is split (facts §4).
+/// Asks which instances own streams. In a split inbox, this affects rows without a stream (facts §4).
 fn holders(tx: &ReadTx<'_>) -> Inline {
     let matters = tx.capabilities().split_inbox();
     Inline::new(if matters { sql!("service/streams/stream_holders.sql") } else { "" })
@@ -213,7 +204,7 @@ fn holders(tx: &ReadTx<'_>) -> Inline {
 
 const HOGS: &str = "look for what keeps the inbox from being claimed";
 
-/// Asks for inbox rows that keep others from being claimed, which only a split inbox knows (facts §4).
+/// Asks for inbox rows that keep others from being claimed. This only happens in a split inbox (facts §4).
 fn hogs(tx: &ReadTx<'_>) -> Inline {
     let matters = tx.capabilities().split_inbox();
     Inline::new(if matters { sql!("service/streams/hogs.sql") } else { "" })
@@ -231,8 +222,8 @@ fn around(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {
     }
 }
 
-/// A row without stream stands alone.
-async fn examine_message(tx: &mut ReadTx<'_>, message: Uuid, examined: &mut Examined) -> Result<()> {
+/// Examines a row that has no stream.
+async fn examine_message(tx: &mut ReadTx<'_>, message: Uuid, examined: &mut StreamFacts) -> Result<()> {
     examined.circumstances.stream_holders = circumstances(tx).await?.stream_holders;
     for row in readable(tx, &[message], None, &mut examined.gaps).await? {
         let lane = Lane { table: row.row.table, perspective: row.row.perspective_name.clone() };
@@ -251,9 +242,9 @@ async fn examine_message(tx: &mut ReadTx<'_>, message: Uuid, examined: &mut Exam
 async fn examine_stream(
     tx: &mut ReadTx<'_>,
     stream: Uuid,
-    look: Look,
+    look: FirstBatch,
     search: Search,
-    examined: &mut Examined,
+    examined: &mut StreamFacts,
 ) -> Result<()> {
     let split = tx.capabilities().split_inbox();
     let mut scans = Vec::new();
@@ -274,7 +265,7 @@ async fn examine_stream(
     fetch_rows(tx, &look.lanes, examined).await?;
     occurrence::of_heads(tx, &mut examined.lanes).await?;
 
-    // From here on a statement may run into its limit, and end the transaction with that.
+    // From here on, a statement may time out and abort the transaction.
     let mut scans = scans.into_iter();
     while let Some((table, scan)) = scans.next() {
         let scanned = tx.batch(LOOKING, [Inline::limit(search.scan_limit), scan]).await;
@@ -302,7 +293,7 @@ fn by_stream(sql: &'static str, stream: Uuid) -> Inline {
     Inline::new(sql).id(stream).int(EACH)
 }
 
-/// Nothing, where the time limit ran out.
+/// Turns a timeout into `None`.
 fn within_limit<T>(result: Result<T>) -> Result<Option<T>> {
     match result {
         Ok(value) => Ok(Some(value)),
@@ -316,7 +307,7 @@ fn lane_of(row: &LaneRow) -> Option<Lane> {
     Some(Lane { table, perspective: row.perspective_name.clone() })
 }
 
-/// Adds what was learned of lanes; a later, fuller count replaces an earlier one.
+/// Merges query results into the lanes. A later, more complete count replaces an earlier one.
 fn merge(lanes: &mut Vec<LaneFacts>, learned: &[LaneRow]) {
     for row in learned {
         let Some(lane) = lane_of(row) else { continue };
@@ -341,7 +332,7 @@ fn merge(lanes: &mut Vec<LaneFacts>, learned: &[LaneRow]) {
     }
 }
 
-/// The rows with these ids that can be read; of the others `gaps` gets to know.
+/// Fetches rows by id, and reports unreadable ones in `gaps`.
 async fn readable(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -354,9 +345,9 @@ async fn readable(
     Ok(rows)
 }
 
-/// Fetches the rows that `learned` names and puts them to their lanes.
-async fn fetch_rows(tx: &mut ReadTx<'_>, learned: &[LaneRow], examined: &mut Examined) -> Result<()> {
-    let Examined { lanes, gaps, .. } = examined;
+/// Fetches the rows that `learned` names and adds them to their lanes.
+async fn fetch_rows(tx: &mut ReadTx<'_>, learned: &[LaneRow], examined: &mut StreamFacts) -> Result<()> {
+    let StreamFacts { lanes, gaps, .. } = examined;
     let known = |id: Uuid| lanes.iter().flat_map(|facts| &facts.rows).any(|facts| facts.row.message_id == id);
     let mut ids: Vec<Uuid> =
         learned.iter().flat_map(|row| row.ids.iter().copied()).filter(|id| !known(*id)).collect();

@@ -1,11 +1,11 @@
-//! Whose dead letters are.
+//! Finds the tenants of dead letters.
 
 use std::collections::BTreeMap;
 
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::{self, Seen, on_dead_letters};
+use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::Group;
@@ -23,10 +23,7 @@ struct Row {
     newest: Option<Instant>,
 }
 
-/// Counts the dead letters that pass the filter by tenant; `take` gets one at a time.
-///
-/// # Errors
-/// Schema (7) where there are none; what the database runs into.
+/// Counts the matching dead letters by tenant, streaming each count to `take`.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
@@ -35,7 +32,7 @@ pub async fn count(
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
     let sql = on_dead_letters!("service/dead_letters/tenants.sql");
-    let count = filters::dead_letters(sql, filter, &admitted, Seen::by(tx)).bind(None::<Vec<Uuid>>);
+    let count = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx)).bind(None::<Vec<Uuid>>);
     tx.each("count the dead letters by tenant", count, |row: Row| {
         let Row { tenant: key, count, oldest, newest, .. } = row;
         take(Group { key, count, oldest, newest, ..Group::default() });
@@ -44,9 +41,6 @@ pub async fn count(
 }
 
 /// The tenants of these dead letters; those without one are left out.
-///
-/// # Errors
-/// What the database runs into.
 pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, String>> {
     if letters.is_empty() {
         return Ok(BTreeMap::new());

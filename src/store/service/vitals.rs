@@ -1,5 +1,4 @@
-//! What a live view and a monitoring system want to know of a service beside the overview: how fast rows come and go,
-//! and which of our operations there are.
+//! Figures that the live view and monitoring need beyond the overview: row throughput and our operations.
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -8,27 +7,19 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// Operations that do the same and stand at the same point.
+/// Operations with the same action and state, and the totals of their items.
 #[derive(Clone, Debug, FromRow)]
 pub struct OperationCount {
-    /// What they do.
     pub action: String,
     /// `planned`, `running`, `settled`, `refused`, `failed` or `cancelled`.
     pub state: String,
-    /// How many.
     pub operations: i64,
-    /// Their items that were changed.
     pub done: i64,
-    /// Their items that were left alone.
     pub skipped: i64,
-    /// Their items that could not be changed.
     pub failed: i64,
 }
 
-/// Counts the operations on the service; `None` where our records may not be read.
-///
-/// # Errors
-/// What the database runs into.
+/// Counts the operations on the service. Returns `None` if our record is not readable.
 pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount>>> {
     if !tx.capabilities().operations_readable {
         return Ok(None);
@@ -41,32 +32,21 @@ pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount
 /// An operation that is planned or under way.
 #[derive(Clone, Debug, FromRow)]
 pub struct OpenOperation {
-    /// Its id.
     pub operation_id: Uuid,
-    /// What it does.
     pub action: String,
     /// `planned` or `running`.
     pub state: String,
-    /// Who planned it.
     pub actor: String,
-    /// When.
     pub started_at: Instant,
-    /// Its items.
+    /// The number of items. The following fields break it down.
     pub matched: i64,
-    /// Those changed.
     pub done: i64,
-    /// Those left alone.
     pub skipped: i64,
-    /// Those that could not be changed.
     pub failed: i64,
-    /// Those not looked at yet.
     pub pending: i64,
 }
 
-/// The operations on the service that are planned or under way, latest first; `None` where our records may not be read.
-///
-/// # Errors
-/// What the database runs into.
+/// Lists planned and running operations, latest first. Returns `None` if our record is not readable.
 pub async fn open_operations(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<OpenOperation>>> {
     if !tx.capabilities().operations_readable {
         return Ok(None);
@@ -76,21 +56,15 @@ pub async fn open_operations(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<V
     tx.rows("look at the operations", list).await.map(Some)
 }
 
-/// How many rows of a table were ever stored and taken away.
+/// The cumulative inserts and deletes of a table.
 #[derive(Clone, Debug, FromRow)]
 pub struct Counter {
-    /// The table's name.
     pub table_name: String,
-    /// Rows stored.
     pub stored: i64,
-    /// Rows taken away.
     pub taken: i64,
 }
 
-/// The server's own counts of the rows of the work tables and the dead letters.
-///
-/// # Errors
-/// What the database runs into.
+/// Reads the server's statistics for the work tables and dead letters.
 pub async fn counters(tx: &mut ReadTx<'_>) -> Result<Vec<Counter>> {
     let service = tx.capabilities().service.clone();
     let home = tx.capabilities().dead_letter_home().to_owned();

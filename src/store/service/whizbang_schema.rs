@@ -1,9 +1,9 @@
-//! The stand-alone Whizbang schema: its files in their order, each with the shape that it completes. Data only.
+//! The ordered files of the stand-alone Whizbang schema, each with the shape it belongs to.
 //!
-//! It serves an empty database, the demo and the tests; on a live service it is never applied. What a released version
-//! applied stays as it is: a schema that it made goes on with the files that come after.
+//! They are for empty databases, the demo and tests, and are never applied to a live service. Released files never
+//! change: an existing schema is upgraded by running the later files.
 
-/// Where the sequence of files may stop: what services of that time have in their database (facts §0).
+/// A stopping point in the file sequence, matching the schema that services had at that time (facts §0).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Shape {
     /// August 2026, as version 0.1.0 made it.
@@ -24,7 +24,7 @@ impl Shape {
 
     const ALL: [Self; 5] = [Self::First, Self::C, Self::D, Self::E, Self::EPlus];
 
-    /// What its last files leave in wh_schema_versions.
+    /// The marker that this shape's last files write to wh_schema_versions.
     fn mark(self) -> &'static str {
         match self {
             Self::First => "stand-alone",
@@ -35,12 +35,12 @@ impl Shape {
         }
     }
 
-    /// The shape that left this mark; nothing for one that this program does not know.
+    /// Returns the shape with this marker, or `None` if it is unknown.
     pub fn marked(mark: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|shape| shape.mark() == mark)
     }
 
-    /// The month whose services have it.
+    /// The month in which services had this shape.
     pub fn month(self) -> &'static str {
         match self {
             Self::First | Self::C => "August 2026",
@@ -51,7 +51,7 @@ impl Shape {
     }
 }
 
-/// A file: its name, the shape that it is a part of, and its text.
+/// A file's name, shape and SQL.
 type File = (&'static str, Shape, &'static str);
 
 macro_rules! files {
@@ -98,7 +98,7 @@ pub fn files(shape: Shape) -> impl Iterator<Item = (&'static str, &'static str)>
     files_between(None, shape)
 }
 
-/// As [`files`], without those that made `from`.
+/// Like [`files`], but skips those already applied for `from`.
 pub fn files_between(from: Option<Shape>, to: Shape) -> impl Iterator<Item = (&'static str, &'static str)> {
     FILES.iter().filter(move |(_, of, _)| Some(*of) > from && *of <= to).map(|(name, _, text)| (*name, *text))
 }

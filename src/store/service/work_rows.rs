@@ -7,7 +7,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::columns::Written;
+use super::columns::TableSql;
 use super::filters::on_inbox;
 use super::writes::rows;
 use crate::domain::failure_reason::FailureReason;
@@ -20,19 +20,18 @@ use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{Decoded, ReadTx, statement};
 
-/// The work rows with these ids, over the three tables; an id may be in two of them (facts §6.24). Rows that cannot be read
-/// are placeholders, for one of them must not keep the others from being changed.
+/// Reads work rows by id from all three tables. An id may be in two of them (facts §6.24).
+///
+/// Unreadable rows become placeholders, so that one bad row does not prevent changes to the others.
 pub async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<(RowKey, Decoded<WorkRow>)>> {
     let find = statement(by_id_sql(tx)).bind(ids.to_vec());
     tx.keyed(FIND, "message_id", find).await
 }
 
-/// What tells work rows from each other: an id may be in two tables (facts §6.24).
+/// Identifies a work row. The id alone is not enough, because it may be in two tables (facts §6.24).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct RowKey {
-    /// Its table.
     pub table: WorkTable,
-    /// Its id.
     pub message_id: Uuid,
 }
 
@@ -44,7 +43,7 @@ impl FromRow<'_, PgRow> for RowKey {
 
 pub(super) const FIND: &str = "find the work rows";
 
-/// The question of [`by_id`], to be asked together with others.
+/// The query behind [`by_id`], for batching.
 pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
     Inline::new(by_id_sql(tx)).ids(ids)
 }
@@ -53,8 +52,8 @@ fn by_id_sql(tx: &ReadTx<'_>) -> &'static str {
     on_inbox!(tx.capabilities().split_inbox(), sql!("service/work_rows/by_id.sql"))
 }
 
-/// Locks rows of one table, in the order of their streams. `wait`: for as long as the lock timeout
-/// allows; otherwise rows that others hold are left out. Gives the ids that are locked now.
+/// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to the lock timeout;
+/// otherwise it skips locked rows.
 pub async fn lock(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -64,7 +63,7 @@ pub async fn lock(
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
 }
 
-/// Keeps the rows as they are now, whole, as the before-images of items `ordinals`.
+/// Records the complete rows as the before-images of items `ordinals`.
 pub async fn record_before(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -73,12 +72,12 @@ pub async fn record_before(
 ) -> Result<()> {
     let halves = table == WorkTable::Inbox && tx.capabilities().split_inbox();
     let sql = if halves { sql!("service/rows/record_inbox.sql") } else { sql!("service/rows/record.sql") };
-    let sql = Written::on(sql, table.wh_name());
+    let sql = TableSql::on(sql, table.wh_name());
     let record = sql.statement().bind(tx.operation_id()).bind(ordinals.to_vec()).bind(ids.to_vec());
     tx.execute("record the rows as they were", record.bind(table.name())).await.map(drop)
 }
 
-/// The work table that a row says it is of.
+/// Decodes the `source_table` column.
 pub(in crate::store) fn table(row: &PgRow) -> Result<WorkTable, sqlx::Error> {
     let table: String = row.try_get("source_table")?;
     WorkTable::from_wh_name(&table).ok_or_else(|| sqlx::Error::ColumnDecode {

@@ -1,4 +1,4 @@
-//! The service is deployed anew while a large operation runs.
+//! The service is redeployed during a large operation.
 
 use std::time::Duration;
 
@@ -10,7 +10,6 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::template::upgrade;
 
-/// The body of every message that was put back is that of its dead letter.
 async fn bodies_are_those_of_the_dead_letters(db: &TestDatabase) {
     for table in ["wh_outbox", "wh_inbox"] {
         let differing: i64 = db
@@ -41,7 +40,7 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     db.execute(&format!("SET lock_timeout = '10s'; SET search_path = orders_svc, public; {upgrade}")).await;
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [80, 80, 0, 0, 0]);
-    // What went in after the deploy has its state, and so has what went in before.
+    // Rows have their state row whether they were inserted before or after the deploy.
     let (inbox, states): (i64, i64) = (
         db.scalar("SELECT count(*) FROM wh_inbox").await,
         db.scalar("SELECT count(*) FROM wh_inbox_state").await,
@@ -78,7 +77,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
 }
 
 #[tokio::test]
-async fn what_cannot_be_mapped_stops_between_two_chunks() {
+async fn an_unmappable_schema_stops_the_run_between_chunks() {
     let db = TestDatabase::new(Era::C).await;
     fill(&db, 40).await;
     let operation = plan(&db);

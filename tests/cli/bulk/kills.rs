@@ -1,4 +1,4 @@
-//! Twenty crashes in the middle of ten thousand.
+//! Twenty crashes during a replay of ten thousand messages.
 
 use std::time::Duration;
 
@@ -11,7 +11,7 @@ use crate::support::era::Era;
 
 const MESSAGES: i64 = 10_000;
 
-/// Kills at moments that follow no pattern of the program, and each time somebody else goes on at once.
+/// Kills the program at arbitrary moments, and resumes immediately each time.
 #[tokio::test]
 async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
     let db = TestDatabase::new(Era::D).await;

@@ -1,4 +1,4 @@
-//! What slows a change of many items down, and what stops it; and what became of its messages.
+//! Pacing and stop conditions of bulk changes, and the outcome of their messages.
 
 use std::time::{Duration, Instant};
 
@@ -13,20 +13,20 @@ use crate::support::era::Era;
 use crate::support::worker::{Step, Worker};
 use crate::{on_every_era, on_newer_eras};
 
-on_newer_eras!(what_became_of_the_messages_is_told_with_the_evidence);
+on_newer_eras!(message_outcomes_are_reported_with_evidence);
 on_every_era!(
     a_canary_that_fails_again_stops_the_rest,
     a_canary_that_settles_lets_the_rest_go,
     a_canary_that_nobody_runs_stops_the_rest,
     a_canary_is_spread_over_streams_and_signatures,
-    what_is_skipped_is_no_canary,
+    a_skipped_item_does_not_count_as_a_canary,
     a_canary_can_be_asked_for_when_a_plan_is_applied,
     a_rate_is_kept,
-    the_next_chunk_waits_while_too_much_waits,
+    the_next_chunk_waits_while_the_backlog_is_too_large,
     drift_stops_what_is_applied_too_late,
     in_production_many_messages_begin_with_a_canary,
     who_watches_sees_the_end,
-    what_failed_again_is_told_with_its_error_and_the_next_command,
+    what_failed_again_is_reported_with_its_error_and_the_next_command,
 );
 
 fn outcomes(db: &TestDatabase, operation: &str, args: &[&str]) -> Output {
@@ -34,7 +34,7 @@ fn outcomes(db: &TestDatabase, operation: &str, args: &[&str]) -> Output {
     show.args(args.iter().copied()).run().expect_status(0)
 }
 
-/// A worker that works while the program runs; what it ran.
+/// Runs a worker alongside the program. Returns the program's output and what the worker ran.
 async fn work(db: &TestDatabase, mut run: Running, mut step: impl FnMut(usize) -> Step) -> (Output, usize) {
     let mut worker = Worker::start(db).await;
     let mut ran = 0;
@@ -63,7 +63,7 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
     let outcomes = outcomes(&db, &operation, &[]);
     assert_eq!(summary(&outcomes)["failing"], 4);
     assert!(!output.stderr.contains("take it back"), "{}", output.stderr);
-    // The condition stays with the operation. Whoever goes on has mended something, which others have to show.
+    // The canary stays with the operation. Resuming implies a fix, which other messages have to prove.
     let resume = || program(&db, &["operation", "resume", &operation, "--yes"]).spawn();
     let time_passes =
         "DELETE FROM wh_service_instances; UPDATE wh_outbox SET scheduled_for = NULL, instance_id = NULL";
@@ -120,7 +120,7 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
     assert_eq!(overtaken, 0);
 }
 
-async fn what_is_skipped_is_no_canary(db: TestDatabase) {
+async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     fill(&db, 60).await;
     // The first of every stream cannot be put back.
     db.execute(
@@ -151,7 +151,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
             program(&db, &words).run().expect_status(3)
         };
         assert_eq!(totals(&go_on("apply")), [all, 5, 0, 0, all - 5]);
-        // Another one, of messages that had no part in it.
+        // A second canary, made of messages that were not in the first.
         let more = go_on("resume");
         assert_eq!(totals(&more), [all, 10, 0, 0, all - 10]);
         assert!(more.stderr.contains("begins with another canary"), "{}", more.stderr);
@@ -168,7 +168,7 @@ async fn a_rate_is_kept(db: TestDatabase) {
     assert_eq!(state(&db).await, (30, 30));
 }
 
-async fn the_next_chunk_waits_while_too_much_waits(db: TestDatabase) {
+async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
     fill(&db, 30).await;
     let mut run = replay(&db, &["--yes", "--chunk", "6", "--max-waiting", "10"]).spawn();
     // Two chunks, and then nothing until there is room.
@@ -189,7 +189,7 @@ async fn the_next_chunk_waits_while_too_much_waits(db: TestDatabase) {
 
 async fn drift_stops_what_is_applied_too_late(db: TestDatabase) {
     fill(&db, 40).await;
-    // What was refused when it was planned is no drift.
+    // Items refused at planning time do not count as drift.
     db.execute(
         "UPDATE wh_dead_letters SET recovery_status = 4 WHERE dead_letter_id IN
              (SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 10)",
@@ -210,7 +210,7 @@ async fn drift_stops_what_is_applied_too_late(db: TestDatabase) {
     assert!(totals(&stopped)[4] > 0);
     let rest = apply(&other, "90%").run().expect_status(3);
     assert_eq!(totals(&rest)[4], 0);
-    // Whoever goes on knows what had changed by then.
+    // Resuming accepts the drift so far.
     let on = apply(&operation, "5%").run();
     assert!(totals(&on)[4] < totals(&stopped)[4], "{}", on.stderr);
 }
@@ -235,7 +235,7 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
     assert_eq!(state(&db).await, (3, 3));
 }
 
-async fn what_became_of_the_messages_is_told_with_the_evidence(db: TestDatabase) {
+async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
     fill(&db, 6).await;
     // Where a dead letter stays linked to its message, only the service puts inbox messages back.
     let linked = db.era() == Era::EPlus;
@@ -304,7 +304,7 @@ async fn what_became_of_the_messages_is_told_with_the_evidence(db: TestDatabase)
     assert_eq!(data[0]["error"], "System.IO.IOException: again");
     assert_ne!(data[0]["dead_letter_id"], Value::Null);
     assert_eq!(show(&["--each"]).json()["data"].as_array().unwrap().len(), usize::try_from(count).unwrap());
-    // Put back once more, it is one that waits, and had another life between.
+    // After a second replay the message is waiting again, with another incarnation in between.
     let letter = data[0]["dead_letter_id"].as_str().unwrap();
     program(
         &db,
@@ -318,7 +318,7 @@ async fn what_became_of_the_messages_is_told_with_the_evidence(db: TestDatabase)
     assert_eq!((first["outcome"].as_str(), first["incarnations"].as_u64()), (Some("waiting"), Some(1)));
 }
 
-async fn what_failed_again_is_told_with_its_error_and_the_next_command(db: TestDatabase) {
+async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
     fill(&db, 3).await;
     let done = replay(&db, &["--yes"]).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();

@@ -55,7 +55,7 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
     for verb in decisions {
         let words = [&["dlq"], verb, &["--type", "Bulk.*", "--yes", "--chunk", "5"]].concat();
         let done = program(&db, &words).run().expect_status(3);
-        // It was never held, so that it is not let go either.
+        // It was never held, so `unhold` skips it.
         let (refused, skipped) = if verb[0] == "unhold" { (0, 1) } else { (1, 0) };
         assert_eq!(totals(&done), [12, 11, skipped, refused, 0], "{verb:?}");
         if refused > 0 {
@@ -71,7 +71,7 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     fill(&db, 15).await;
     let (_, message) = one(&db).await;
     refuse(&db, "INSERT", "wh_outbox", &format!("NEW.message_id = '{message}'")).await;
-    // A dry run is the change itself, taken back, and knows it.
+    // A dry run makes the change and rolls it back, so it sees the refusal too.
     let dry = replay(&db, &["--dry-run"]).run().expect_status(0).json();
     assert_eq!(dry["summary"]["ready"], 14, "{dry}");
     let objection = dry["data"].as_array().unwrap().iter().find(|line| line["by"] == "objection").unwrap();

@@ -9,9 +9,9 @@ use crate::{on_every_era, on_newer_eras};
 on_newer_eras!(neither_the_service_nor_a_deploy_takes_what_is_reserved);
 on_every_era!(
     a_cancel_gives_back_what_was_reserved,
-    what_somebody_decided_since_stays,
-    what_is_held_for_good_stays_and_what_is_noted_is_kept,
-    what_is_skipped_is_given_back,
+    a_later_decision_is_kept,
+    permanent_holds_and_notes_are_kept,
+    a_skipped_item_loses_its_reservation,
 );
 
 fn planned(db: &TestDatabase) -> String {
@@ -56,7 +56,7 @@ async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
     record_is_whole(&db, 40).await;
 }
 
-async fn what_somebody_decided_since_stays(db: TestDatabase) {
+async fn a_later_decision_is_kept(db: TestDatabase) {
     fill(&db, 4).await;
     let operation = planned(&db);
     let other: uuid::Uuid =
@@ -69,7 +69,7 @@ async fn what_somebody_decided_since_stays(db: TestDatabase) {
     program(&db, &["dlq", "hold", "--all", "--reserve", "--plan-only"]).run().expect_status(2);
 }
 
-async fn what_is_held_for_good_stays_and_what_is_noted_is_kept(db: TestDatabase) {
+async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     fill(&db, 3).await;
     db.execute("UPDATE wh_dead_letters SET operator_notes = 'mine'").await;
     let operation = planned(&db);
@@ -88,7 +88,7 @@ async fn what_is_held_for_good_stays_and_what_is_noted_is_kept(db: TestDatabase)
     assert!(states.ends_with(", 0 0 mine + seen by finance, 0 0 mine"), "{states}");
 }
 
-async fn what_is_skipped_is_given_back(db: TestDatabase) {
+async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
     fill(&db, 4).await;
     let before = letters(&db).await;
     let operation = planned(&db);

@@ -1,4 +1,4 @@
-//! What a filter selects is done as by id: the same items, the same warnings, in one transaction where that is enough.
+//! Selecting by filter works like selecting by id: same items, same warnings, and one transaction if that is enough.
 
 use serde_json::json;
 
@@ -10,18 +10,18 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
 on_every_era_and_e!(
-    a_message_is_one_item_by_the_dead_letter_that_counts,
+    a_message_with_several_dead_letters_is_one_item,
     again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_one,
-    a_few_are_one_transaction_and_one_record,
+    a_small_selection_is_one_transaction_and_one_record,
     a_dry_run_the_question_and_the_change_have_the_same_numbers,
-    warnings_are_told_by_kind,
-    a_filter_warns_of_what_an_id_warns_of,
+    warnings_are_reported_by_kind,
+    filters_and_ids_give_the_same_warnings,
     a_preview_says_which_messages_it_is_about,
-    one_look_names_all_flags_that_help,
-    a_filter_that_leaves_nothing_out_is_none,
+    all_needed_flags_are_named_at_once,
+    a_filter_that_excludes_nothing_counts_as_no_filter,
 );
 
-async fn a_message_is_one_item_by_the_dead_letter_that_counts(db: TestDatabase) {
+async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     let outbox = || DeadLetter::outbox().message_type("Bulk.Placed");
     let [message, settled] = [(); 2].map(|()| uuid::Uuid::now_v7());
     let recovered = |row: Row, at| row.status(3).column("recovered_at", crate::support::row::time(at));
@@ -61,8 +61,8 @@ async fn again_puts_back_the_open_dead_letter_of_a_message_that_has_a_settled_on
     }
 }
 
-async fn a_few_are_one_transaction_and_one_record(db: TestDatabase) {
-    // How many statements it takes is what each costs over a network.
+async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
+    // Over a network, the number of statements determines the cost.
     let statements = |words: &[&str]| -> Vec<String> {
         let output =
             Whizbang::new(&db).args(words.iter().copied()).args(["--reason", "r", "--yes", "-vv"]).run();
@@ -82,7 +82,7 @@ async fn a_few_are_one_transaction_and_one_record(db: TestDatabase) {
 async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDatabase) {
     for by_id in [false, true] {
         let name = if by_id { "Ids.Placed" } else { "Filter.Placed" };
-        // Two are replayed. One needs a flag, which a yes about several does not stand for, and one is given up.
+        // Two are replayed, one is given up, and one needs a flag that confirming a batch does not replace.
         let letters =
             [DeadLetter::alone(), DeadLetter::alone(), DeadLetter::outbox(), DeadLetter::alone().status(4)];
         let mut ids = Vec::new();
@@ -115,7 +115,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
     }
 }
 
-async fn warnings_are_told_by_kind(db: TestDatabase) {
+async fn warnings_are_reported_by_kind(db: TestDatabase) {
     for count in 1..=3 {
         let row = DeadLetter::outbox().message_type("Bulk.Placed").at(&format!("-{count}h"));
         db.insert(row.body(json!({"orderId": "4711"}))).await;
@@ -127,12 +127,12 @@ async fn warnings_are_told_by_kind(db: TestDatabase) {
     assert_eq!(found.unwrap()["count"], json!(3), "{warnings}");
 }
 
-async fn a_filter_warns_of_what_an_id_warns_of(db: TestDatabase) {
+async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
     let stream = uuid::Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-3h").parked()).await;
     let blocked =
         db.insert(Row::outbox().stream(stream).at("-2h").message_type("Bulk.Blocked").parked()).await;
-    // It has no tenant but that of its dead letter, which lacks it.
+    // The tenant could only come from the dead letter, which has none.
     let letter = DeadLetter::alone().message_type("Bulk.Lossy").body(json!({"orderId": "4711"}));
     let lossy = db.insert(letter).await;
     for (verb, kind, id, told) in [
@@ -179,7 +179,7 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
     }
 }
 
-async fn one_look_names_all_flags_that_help(db: TestDatabase) {
+async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     let letter = || DeadLetter::outbox().message_type("Bulk.Flags");
     db.insert(letter()).await;
     let given_up = db.insert(letter().status(4)).await.to_string();
@@ -198,7 +198,7 @@ async fn one_look_names_all_flags_that_help(db: TestDatabase) {
     assert_eq!(totals(&done), [2, 2, 0, 0, 0]);
 }
 
-async fn a_filter_that_leaves_nothing_out_is_none(db: TestDatabase) {
+async fn a_filter_that_excludes_nothing_counts_as_no_filter(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     db.insert(Row::outbox()).await;
     for words in [

@@ -16,7 +16,7 @@ use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(
     nothing_behind_a_head_runs_while_its_promote_is_taken_back,
-    messages_go_back_in_their_order_whatever_they_are_named_by,
+    messages_keep_their_order_however_they_are_selected,
     work_of_projections_goes_back_in_the_order_of_its_events,
 );
 on_every_era!(
@@ -24,8 +24,8 @@ on_every_era!(
     nothing_behind_a_head_runs_while_its_tail_is_promoted,
     nothing_behind_a_head_runs_while_a_promote_of_many_is_under_way,
     a_stream_is_parked_and_freed_as_one_operation,
-    a_release_frees_what_the_one_before_had_to_leave,
-    what_was_parked_by_itself_stays_parked,
+    a_second_release_frees_what_the_first_skipped,
+    a_separately_parked_row_stays_parked,
 );
 
 /// A stream with six outbox rows, of which the third is stuck, six projection rows and two inbox rows; and another.
@@ -71,7 +71,7 @@ async fn a_head_is_promoted_with_all_that_is_behind_it(db: TestDatabase) {
     program(&db, &["promote", "--with-followers", "--type", "X", "--yes"]).run().expect_status(2);
 }
 
-/// What a worker claims of the outbox until a change has ended that does a row at a time, slowly.
+/// Collects the outbox rows that a worker claims during a slow, row-by-row change.
 async fn claimed_during(db: &TestDatabase, words: &[&str], stdin: &str) -> (Output, Vec<Uuid>) {
     let mut worker = Worker::start(db).await;
     let slowly = ["--yes", "--chunk", "1", "--rate", "8/s"];
@@ -124,7 +124,7 @@ async fn nothing_behind_a_head_runs_while_its_promote_is_taken_back(db: TestData
     assert!(again.stdout.contains("already-undone"), "{}", again.stdout);
 }
 
-async fn messages_go_back_in_their_order_whatever_they_are_named_by(db: TestDatabase) {
+async fn messages_keep_their_order_however_they_are_selected(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let mut messages = Vec::new();
     for _ in 0..5 {
@@ -194,7 +194,7 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
 }
 
-async fn a_release_frees_what_the_one_before_had_to_leave(db: TestDatabase) {
+async fn a_second_release_frees_what_the_first_skipped(db: TestDatabase) {
     let (stream, outbox, _) = fill(&db).await;
     db.execute(&format!("UPDATE wh_outbox SET attempts = 12 WHERE message_id = '{}'", outbox[2])).await;
     let id = stream.to_string();
@@ -203,7 +203,7 @@ async fn a_release_frees_what_the_one_before_had_to_leave(db: TestDatabase) {
     assert_eq!(totals(&program(&db, &release).run().expect_status(3)), [14, 13, 1, 0, 0]);
     let rest = program(&db, &[&release[..], &["--reset-attempts"]].concat()).run().expect_status(0);
     assert_eq!((totals(&rest), parked(&db).await), ([1, 1, 0, 0, 0], 0));
-    // Taken back, it is there for the next release.
+    // After an undo, the next release can free it again.
     let operation = summary(&rest)["operation_id"].as_str().unwrap().to_owned();
     program(&db, &["operation", "undo", &operation, "--yes"]).run().expect_status(0);
     assert_eq!(parked(&db).await, 1);
@@ -211,7 +211,7 @@ async fn a_release_frees_what_the_one_before_had_to_leave(db: TestDatabase) {
     assert_eq!((totals(&rest), parked(&db).await), ([1, 1, 0, 0, 0], 0));
 }
 
-async fn what_was_parked_by_itself_stays_parked(db: TestDatabase) {
+async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
     let (stream, outbox, _) = fill(&db).await;
     let (id, own) = (stream.to_string(), outbox[4].to_string());
     program(&db, &["park", &own, "--yes"]).run().expect_status(0);

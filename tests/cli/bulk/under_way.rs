@@ -1,4 +1,4 @@
-//! What meets a chunk that is on its way: a cancel, Ctrl-C, another part of its stream.
+//! Interference with a chunk in flight: a cancel, Ctrl-C, or another part of the same stream.
 
 use nix::sys::signal::Signal;
 
@@ -9,11 +9,11 @@ use crate::support::database::TestDatabase;
 use crate::trouble::{hold, until, until_it_waits};
 
 on_every_era!(
-    a_cancel_waits_for_the_chunk_on_its_way_and_for_no_other,
+    a_cancel_waits_for_the_chunk_in_flight_and_for_no_other,
     ctrl_c_says_how_to_go_on,
     ctrl_c_stops_both_connections_on_the_server,
-    ctrl_c_waits_for_the_commit_on_its_way_and_for_no_other_chunk,
-    what_is_held_for_a_moment_is_waited_for_with_its_stream,
+    ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk,
+    a_briefly_locked_item_delays_its_stream,
     a_stream_is_never_in_two_transactions_at_once,
     a_large_replay_takes_two_connections_and_a_paced_one_takes_one,
     an_operator_is_not_held_up_by_a_large_operation,
@@ -23,10 +23,10 @@ on_every_era!(
 const STREAMS: &str = "SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.replay'), lane)
                          FROM generate_series(0, 63) AS lane";
 
-/// Of a large replay two connections do a part each.
+/// A large replay is split over two connections.
 const TWO_WAIT: &str = "count(*) FILTER (WHERE wait_event_type = 'Lock') = 2";
 
-async fn a_cancel_waits_for_the_chunk_on_its_way_and_for_no_other(db: TestDatabase) {
+async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabase) {
     fill(&db, 200).await;
     let operation = plan(&db);
     let holder = hold(&db, STREAMS).await;
@@ -77,7 +77,7 @@ async fn ctrl_c_stops_both_connections_on_the_server(db: TestDatabase) {
     until(&db, "count(xact_start) = 0").await;
 }
 
-async fn ctrl_c_waits_for_the_commit_on_its_way_and_for_no_other_chunk(db: TestDatabase) {
+async fn ctrl_c_waits_for_the_commit_in_flight_and_for_no_other_chunk(db: TestDatabase) {
     fill(&db, 200).await;
     db.execute(
         "CREATE FUNCTION wait_at_commit() RETURNS trigger LANGUAGE plpgsql AS $$
@@ -99,7 +99,7 @@ async fn ctrl_c_waits_for_the_commit_on_its_way_and_for_no_other_chunk(db: TestD
     assert_eq!(totals(&program_show(&db, &operation)), [200, 10, 0, 0, 190]);
 }
 
-async fn what_is_held_for_a_moment_is_waited_for_with_its_stream(db: TestDatabase) {
+async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
     fill(&db, 60).await;
     let operation = plan(&db);
     // The first of three of a stream.

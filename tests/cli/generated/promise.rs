@@ -1,38 +1,38 @@
-//! The promise of docs/fields.md: a field goes only with a new version of its kind. What each version has is on record in
-//! `tests/fixtures/fields.json`; a bless adds to it and never takes away.
+//! Enforces the promise in docs/fields.md: removing a field requires a new version of its kind.
+//! `tests/fixtures/fields.json` records each version's fields; blessing only ever adds to it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
 use whizbang::testing::kinds;
-use whizbang::testing::{Column, Kind};
+use whizbang::testing::{Column, Outline};
 
-/// The fields of a kind by its versions, by the kind's name.
+/// Field names by kind and version.
 type Record = BTreeMap<String, BTreeMap<u32, BTreeSet<String>>>;
 
 fn fields(prefix: &str, columns: &[Column], found: &mut BTreeSet<String>) {
     for column in columns.iter().filter(|column| !column.drawn) {
         found.insert(format!("{prefix}{}", column.key));
-        fields(&format!("{prefix}{}[].", column.key), column.nested, found);
+        fields(&format!("{prefix}{}[].", column.key), &column.nested_columns(), found);
     }
 }
 
-fn fields_of(kind: &Kind) -> BTreeSet<String> {
+fn fields_of(kind: &Outline) -> BTreeSet<String> {
     let mut found = kind.summary.iter().map(|(key, _)| format!("summary.{key}")).collect();
-    fields("", kind.columns, &mut found);
+    fields("", &kind.columns, &mut found);
     found
 }
 
-/// What the program has now: one version a kind.
+/// The current fields, with one version per kind.
 fn now() -> Record {
     kinds()
         .into_iter()
-        .map(|kind| (kind.name.to_owned(), BTreeMap::from([(kind.version, fields_of(kind))])))
+        .map(|kind| (kind.name.to_owned(), BTreeMap::from([(kind.version, fields_of(&kind))])))
         .collect()
 }
 
-/// What `now` breaks of what `record` says was there.
+/// Lists the ways in which `now` is incompatible with `record`.
 fn broken(record: &Record, now: &Record) -> Vec<String> {
     let mut broken = Vec::new();
     for (kind, versions) in record {
@@ -50,7 +50,7 @@ fn broken(record: &Record, now: &Record) -> Vec<String> {
 }
 
 #[test]
-fn no_field_goes_without_a_new_version() {
+fn no_field_is_removed_without_a_new_version() {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/fields.json");
     let bless = std::env::var_os("WHIZBANG_BLESS").is_some();
     let mut record: Record = match fs::read_to_string(&path) {

@@ -1,4 +1,4 @@
-//! How sagas fail, and what is done about each; how they are reconciled, and by what: a test for each.
+//! One test for each way that a saga can fail or be reconciled.
 
 use super::*;
 
@@ -117,7 +117,7 @@ async fn a_probe_of_the_participant_decides_and_not_the_age() {
 }
 
 #[tokio::test]
-async fn a_row_of_a_participant_that_no_saga_knows_is_for_a_person() {
+async fn an_orphaned_participant_row_is_left_to_a_person() {
     let (db, _) = paid("COMPLETED").await;
     let orphan = checkout_id(77);
     db.execute(&format!("INSERT INTO captures VALUES ('{orphan}', 5)")).await;
@@ -137,7 +137,7 @@ query = "SELECT checkout AS saga_id FROM captures WHERE checkout NOT IN (SELECT 
 }
 
 #[tokio::test]
-async fn by_hand_a_saga_is_compensated_with_an_audit() {
+async fn a_manual_compensation_is_audited() {
     let (db, id) = paid("ON_HOLD").await;
     let args = ["saga", "compensate", &id, "--reason", "customer called", "--ticket", "T-1", "--yes"];
     Whizbang::new(&db).config(&by_policy("human")).args(args).run().expect_status(0);

@@ -76,7 +76,7 @@ async fn a_dropped_completion_event_is_made_up_for_where_all_is_proved() {
 }
 
 #[tokio::test]
-async fn a_delayed_compensation_is_a_failed_one_with_a_finding_and_gets_no_second() {
+async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
     let (db, id) = paid("COMPENSATING").await;
     let output = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
     assert_eq!(rows(&output)[0]["repair"], "record");

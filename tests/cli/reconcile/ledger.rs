@@ -10,7 +10,7 @@ fn compared(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) -> Output {
 }
 
 #[tokio::test]
-async fn missing_orphan_double_and_other_amounts_are_told_and_left_to_people() {
+async fn missing_orphaned_duplicate_and_wrong_amounts_are_left_to_people() {
     let (db, fine) = paid("COMPLETED").await;
     let mut ids = vec![fine];
     for n in 2..=4 {
@@ -69,7 +69,7 @@ async fn a_report_reads_the_same_in_every_form_that_spreadsheets_save_it_in() {
 }
 
 #[tokio::test]
-async fn a_report_that_says_nothing_or_two_things_changes_no_finding() {
+async fn an_empty_or_ambiguous_report_changes_no_finding() {
     let (db, id) = paid("COMPLETED").await;
     let other = captured(&db, 2, "COMPLETED").await;
     let good = format!("saga_id,amount\n{id},12.50\n{other},13\n");

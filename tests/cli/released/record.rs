@@ -1,6 +1,6 @@
-//! What version 0.1.0 did and recorded opens whole: it is shown, proved, applied, taken back and restored.
+//! Records written by version 0.1.0 can still be shown, verified, applied, undone and restored.
 //!
-//! Nothing here goes by how old the record is, for it grows older with every day.
+//! No test here may depend on the record's age, which grows every day.
 
 use serde_json::{Value, json};
 
@@ -80,7 +80,7 @@ async fn what_was_recorded_is_shown_and_proved() {
 
     is_whole(&db);
     let records = column(&run(&db, &["audit", "export"]).expect_status(0), "hash");
-    // It covers all that is before it.
+    // This hash covers all earlier records.
     assert_eq!(records[11], "79f437b1368d478583596977582dd1448dceaf1647315e84013cfe67930aa3d6");
 
     assert_eq!(column(&run(&db, &["operation", "list"]).expect_status(0), "operation_id"), [PLAN]);
@@ -154,7 +154,7 @@ async fn a_plan_that_was_kept_is_applied() {
     is_whole(&db);
 }
 
-/// How many items of an operation are, to the last column, what they were before it.
+/// Counts the items of an operation whose rows match their earlier state in every column.
 async fn as_before(db: &TestDatabase, operation: &str) -> u64 {
     let count: i64 = db
         .scalar(&format!(

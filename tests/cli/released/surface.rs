@@ -1,4 +1,4 @@
-//! What version 0.1.0 took on its command line is taken as ever, if need be by an alias, and its exit codes mean the same.
+//! Command lines from version 0.1.0 still work, by alias if necessary, and exit codes keep their meaning.
 
 use std::collections::BTreeMap;
 
@@ -9,15 +9,15 @@ use whizbang::testing::Cli;
 
 /// What a command offered, as its help said.
 #[derive(Deserialize)]
-struct Offered {
+struct CommandSurface {
     flags: Vec<String>,
     subcommands: Vec<String>,
-    /// Of all its flags and arguments together.
+    /// The possible values of all flags and arguments.
     values: Vec<String>,
 }
 
 /// The commands by their words after `whizbang`; the program itself by its name.
-fn offered() -> BTreeMap<String, Offered> {
+fn offered() -> BTreeMap<String, CommandSurface> {
     serde_json::from_str(include_str!("../../fixtures/released/0.1.0/surface.json")).unwrap()
 }
 
@@ -26,7 +26,7 @@ fn takes_flag(argument: &Arg, flag: &str) -> bool {
     argument.get_long() == Some(name) || argument.get_all_aliases().unwrap_or_default().contains(&name)
 }
 
-/// What `program` no longer takes of what was offered.
+/// Lists what version 0.1.0 accepted and `program` does not.
 fn broken(program: Command) -> Vec<String> {
     let mut broken = Vec::new();
     for (path, offered) in offered() {
@@ -71,8 +71,7 @@ fn what_is_renamed_is_noticed_unless_the_old_name_stays_as_an_alias() {
     assert_eq!(kept, Vec::<String>::new());
 }
 
-/// They say what the lists of names do not: short flags, the values of each flag and their forms, what may stand more than
-/// once, and what may be left out.
+/// Whole command lines cover what lists of names cannot: short flags, value formats, repetition and optional arguments.
 #[test]
 fn command_lines_are_still_understood() {
     let lines = include_str!("../../fixtures/released/0.1.0/command-lines.txt");
@@ -80,7 +79,7 @@ fn command_lines_are_still_understood() {
     let mut refused = Vec::new();
     for line in lines.lines() {
         match program.try_get_matches_from_mut(line.split(' ')) {
-            // Help and version are answers.
+            // clap returns help and version as errors, but they are not refusals.
             Err(error) if error.use_stderr() => refused.push(format!("{line}: {error}")),
             _ => (),
         }

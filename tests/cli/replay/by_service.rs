@@ -17,9 +17,9 @@ on_era_e!(
     it_goes_back_to_its_place,
     messages_of_one_call_keep_their_order,
     a_projection_item_comes_back_and_runs,
-    what_only_the_service_knows_is_refused_where_none_is_alive,
+    a_replay_that_needs_the_service_is_refused_without_a_live_instance,
     an_inbox_message_is_handed_to_the_service,
-    a_message_that_the_service_refuses_is_told,
+    a_message_that_the_service_refuses_is_reported,
     without_an_instance_an_inbox_message_goes_in_whole,
     a_message_that_waits_in_its_queue_is_left_alone,
     promote_undo_and_replay_run_a_message_once,
@@ -32,8 +32,8 @@ on_era_e!(
     messages_that_the_service_moved_keep_their_order_one_by_one,
     the_order_in_which_messages_were_stored_wins_over_their_ids,
     an_event_that_is_history_is_not_edited,
-    the_service_is_asked_only_for_what_it_does,
-    a_parked_message_comes_back_parked_and_that_is_told,
+    the_service_is_asked_only_for_what_it_supports,
+    a_parked_message_comes_back_parked_and_that_is_reported,
     an_undone_promote_says_what_ran_meanwhile,
     the_partition_is_that_of_the_service,
 );
@@ -110,7 +110,7 @@ async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
     assert_eq!(dead_letter(&db, letter).await["recovery_status"], 1);
 }
 
-async fn what_only_the_service_knows_is_refused_where_none_is_alive(db: TestDatabase) {
+async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: TestDatabase) {
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
         // Other messages of a known type tell what it is.
         let letter = db.insert(letter.message_type("Shop.Unheard, Shop")).await;
@@ -154,7 +154,7 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
     }
 }
 
-async fn a_message_that_the_service_refuses_is_told(db: TestDatabase) {
+async fn a_message_that_the_service_refuses_is_reported(db: TestDatabase) {
     let _worker = Worker::start(&db).await;
     let letter = db.insert(DeadLetter::inbox()).await;
     let output = replay(&db, letter, &[]).expect_status(0).json();
@@ -342,7 +342,7 @@ async fn an_event_that_is_history_is_not_edited(db: TestDatabase) {
     assert_eq!(output.json()["data"][0]["code"], "event-stored");
 }
 
-async fn the_service_is_asked_only_for_what_it_does(db: TestDatabase) {
+async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
     let tried = db.insert(DeadLetter::inbox().reason(5).column("recovery_attempts", 1)).await;
     let operation = change(&db, &["dlq", "retry-by-service", &tried.to_string()]).expect_status(0).json();
     assert_eq!(dead_letter(&db, tried).await["recovery_attempts"], 0, "else it would be held again at once");
@@ -356,7 +356,7 @@ async fn the_service_is_asked_only_for_what_it_does(db: TestDatabase) {
     assert!(!item["message"].as_str().unwrap().contains("retry-by-service"), "{item}");
 }
 
-async fn a_parked_message_comes_back_parked_and_that_is_told(db: TestDatabase) {
+async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabase) {
     let message = db.insert(Row::outbox().parked()).await;
     let words = ["promote", "--generation", "1", "--let-service-recover", &message.to_string()];
     let output = change(&db, &words).expect_status(0);

@@ -37,7 +37,7 @@ async fn recover(db: &TestDatabase, id: Uuid) {
 async fn same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
     let (ours, theirs) = (dead_letter(db, id).await, dead_letter(other, id).await);
     if db.era() >= Era::E {
-        // Ours was completed, for the service's own function.
+        // We filled in our dead letter so that the service's function could use it.
         let mut differing = differing(&ours, &theirs);
         differing.retain(|name| name != "envelope");
         assert_eq!(differing, ["last_recovery_at"]);
@@ -47,14 +47,14 @@ async fn same_dead_letter(db: &TestDatabase, other: &TestDatabase, id: Uuid) {
     }
 }
 
-/// The columns that differ, besides the time: those that the service's own recovery loses, which does so before era E.
+/// The columns expected to differ, besides the time: those that the service's recovery loses before era E.
 fn differences<'a>(db: &TestDatabase, lost: &[&'a str]) -> Vec<&'a str> {
     let lost = if db.era() >= Era::E { &[][..] } else { lost };
     [&["created_at"], lost].concat()
 }
 
 async fn an_outbox_row_equals_a_recovered_one(db: TestDatabase) {
-    // In another partition than the first, which is what a recovered row gets.
+    // Avoid the first partition, which a recovered row gets anyway.
     let (message, stream) = (Uuid::now_v7(), Uuid::from_u128(0x5e71ce));
     let (other, id) = twins(&db, DeadLetter::outbox().source(message).stream(stream)).await;
     done(&db, id, &[OUT_OF_ORDER]);

@@ -15,7 +15,7 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 
-/// Flags that let everything through that only the surroundings of a test stand against.
+/// Overrides the objection that arises only from the test setup.
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
 fn command(db: &TestDatabase, ids: &[Uuid], flags: &[&str]) -> Whizbang {
@@ -30,7 +30,7 @@ fn replay(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Output {
     command(db, &[id], flags).run()
 }
 
-/// Replays, and expects it to be done; gives the item.
+/// Replays, expects success, and returns the item.
 #[track_caller]
 fn done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Value {
     let item = replay(db, id, flags).expect_status(0).json()["data"][0].clone();
@@ -38,7 +38,7 @@ fn done(db: &TestDatabase, id: Uuid, flags: &[&str]) -> Value {
     item
 }
 
-/// Replays, and expects it to be refused with this code; gives the item.
+/// Replays, expects a refusal with this code, and returns the item.
 #[track_caller]
 fn refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Value {
     let item = replay(db, id, flags).expect_status(6).json()["data"][0].clone();

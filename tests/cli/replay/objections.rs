@@ -18,7 +18,7 @@ on_every_era_and_e!(
     older_incarnations_are_superseded_in_the_same_transaction,
     only_an_incarnation_that_was_given_up_needs_no_flag,
     an_older_incarnation_is_not_replayed_past_a_newer_one,
-    a_message_that_ran_since_needs_again,
+    a_message_that_ran_since_needs_the_again_flag,
     a_message_that_is_back_already_is_refused,
     a_projection_item_that_is_there_under_another_id_is_refused,
     a_projection_item_without_stream_or_event_is_refused,
@@ -34,14 +34,14 @@ on_every_era_and_e!(
     an_unknown_owner_needs_assume_own_among_several_services,
     a_copy_elsewhere_is_named,
     another_services_incarnation_is_never_superseded,
-    a_message_that_came_back_dead_needs_again,
+    a_message_that_died_again_needs_the_again_flag,
     at_most_once_needs_its_own_flag,
     a_refusal_changes_nothing_and_leaves_a_record,
     an_unknown_id_among_good_ones_is_partial,
     a_message_that_is_not_dead_is_told_where_it_is,
     dlq_replay_is_the_same_command,
     one_message_named_twice_goes_in_once,
-    an_event_that_is_not_stamped_is_told,
+    an_event_that_is_not_stamped_is_reported,
 );
 
 async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
@@ -83,7 +83,7 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
 async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
     // So the service of era E itself holds the older one when the message dies again.
     let held_by_newer = db.era() >= Era::E;
-    // Status and disposition of the older one, and whether the message can run from it, be it once it is let go.
+    // The older letter's status and disposition, and whether it can run the message, now or once released.
     for (status, disposition, comes_back) in
         [(4, 0, false), (4, 3, false), (2, 3, false), (2, 2, !held_by_newer), (2, 0, true), (0, 0, true)]
     {
@@ -115,7 +115,7 @@ async fn an_older_incarnation_is_not_replayed_past_a_newer_one(db: TestDatabase)
     assert!(item["message"].as_str().unwrap().contains(&newer.to_string()), "{item}");
 }
 
-async fn a_message_that_ran_since_needs_again(db: TestDatabase) {
+async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
         let (letter, message) = (|| table.dead_letter().stream(Uuid::nil()), Uuid::now_v7());
@@ -197,7 +197,7 @@ async fn who_holds_it_is_told(db: TestDatabase) {
         assert!(told.contains("ann has held it since") && told.contains("the fix is not out"), "{told}");
         told
     };
-    // Who names the message, or asks for what is held, means it.
+    // Naming the message or selecting held letters shows intent.
     for named in [&[&*id][..], &["--status", "held"], &["--all", "--override-disposition"]] {
         assert!(replay(named).contains("1 would be replayed"));
     }
@@ -266,7 +266,7 @@ async fn second_service(db: &TestDatabase) {
 }
 
 async fn what_does_not_fit_into_its_column_is_refused_by_name(db: TestDatabase) {
-    // As the work tables have them; dead letters take any length.
+    // The length limits of the work tables. Dead letters have none.
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
     for (table, column, limit) in [
@@ -371,7 +371,7 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
     assert_eq!(dead_letter(&db, theirs).await["recovery_status"], 0);
 }
 
-async fn a_message_that_came_back_dead_needs_again(db: TestDatabase) {
+async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let message = Uuid::now_v7();
     let text = "System.InvalidOperationException: no stock\n   at Shop.Orders.Reserve()";
     let dead = || DeadLetter::alone().source(message).error(text);
@@ -424,7 +424,7 @@ async fn a_refusal_changes_nothing_and_leaves_a_record(db: TestDatabase) {
     assert_eq!(db.checksum_wh_tables().await, before);
     let records: i64 = db.scalar("SELECT count(*) FROM whizbang_operator.audit").await;
     assert_eq!(records, 1);
-    // A dry run of what would be done changes nothing either, and leaves none.
+    // A dry run changes nothing either, and leaves no record.
     command(&db, &[letter], &["--dry-run", "--override-disposition"]).run().expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit").await, 1);
@@ -449,7 +449,7 @@ async fn one_message_named_twice_goes_in_once(db: TestDatabase) {
     assert_eq!(dead_letter(&db, letter).await["recovery_attempts"], 1);
 }
 
-async fn an_event_that_is_not_stamped_is_told(db: TestDatabase) {
+async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event).column("commit_sequence", json!(null))).await;
     let letter = db.insert(DeadLetter::perspective().stream(stream).event(event)).await;

@@ -20,7 +20,7 @@ on_every_era_and_e!(
     without_evidence_it_is_unknown_and_a_person_is_asked,
     a_cursor_past_the_event_rewinds,
     a_cursor_before_the_event_needs_no_flag,
-    inbox_rows_and_rows_without_a_stream_never_need_it,
+    inbox_and_streamless_rows_never_need_the_order_flag,
 );
 
 /// A dead outbox event of `stream` with version 1; gives its dead letter.
@@ -79,7 +79,7 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
 async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDatabase) {
     let ([first, second], stream) = (ids(), Uuid::now_v7());
     let letter = dead_event(&db, first, stream).await;
-    // What the service recovered is no event by its flag, but the event store has it.
+    // A recovered row is not flagged as an event, but the event store has it.
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::outbox().id(second).stream(stream).column("is_event", false)).await;
     let dry = command(&db, &[letter], &["--allow-lossy", "--dry-run"]).run().expect_status(0);
@@ -104,7 +104,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     terminal.send("y\r");
     let output = terminal.finish();
     assert_eq!(output.status, 0, "{}", output.stdout);
-    // So it is for what a filter selects.
+    // The same holds for a filter.
     db.insert(DeadLetter::outbox().destination("elsewhere")).await;
     let words =
         ["replay", "--destination", "elsewhere", "--reason", "the cause is mended"].map(str::to_owned);
@@ -134,7 +134,7 @@ async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     done(&db, letter, &[]);
 }
 
-async fn inbox_rows_and_rows_without_a_stream_never_need_it(db: TestDatabase) {
+async fn inbox_and_streamless_rows_never_need_the_order_flag(db: TestDatabase) {
     let arrived = if db.era() < Era::E { vec![DeadLetter::inbox(), DeadLetter::broker()] } else { vec![] };
     for letter in arrived.into_iter().chain([DeadLetter::alone()]) {
         let letter = db.insert(letter).await;

@@ -12,7 +12,7 @@ use crate::support::row::Row;
 use crate::support::worker::Worker;
 
 on_every_era_and_e!(
-    it_stands_between_its_waiting_neighbours,
+    a_message_is_placed_between_its_waiting_neighbours,
     a_recorded_place_is_free_again,
     a_worker_takes_it_between_its_neighbours,
     it_never_jumps_over_a_predecessor_in_back_off,
@@ -23,8 +23,8 @@ on_every_era_and_e!(
     finished_rows_are_no_neighbours,
     rows_that_wait_for_coalescing_are_neighbours,
     a_projection_item_is_claimed_in_the_order_of_its_event,
-    an_all_zero_stream_is_none,
-    the_ends_of_time_hinder_nothing,
+    an_all_zero_stream_counts_as_no_stream,
+    extreme_timestamps_do_not_prevent_a_replay,
 );
 
 /// Ids in the order of time, a millisecond apart at least.
@@ -41,7 +41,7 @@ async fn apart(db: &TestDatabase, one: Uuid, other: Uuid) -> i64 {
     .await
 }
 
-/// Rows of a stream at `-10m` and `-5m`, between which another was, and is gone.
+/// Inserts rows at `-10m` and `-5m`, leaving a gap where the second row was.
 async fn around_a_gap(db: &TestDatabase, [first, second, third]: [Uuid; 3], stream: Uuid) {
     db.insert(Row::outbox().id(first).stream(stream).at("-10m")).await;
     let gone = db.insert(Row::outbox().id(second).stream(stream)).await;
@@ -49,13 +49,13 @@ async fn around_a_gap(db: &TestDatabase, [first, second, third]: [Uuid; 3], stre
     db.insert(Row::outbox().id(third).stream(stream).at("-5m")).await;
 }
 
-/// The dead letter of an event that was stored at a time; how its row was nobody recorded.
+/// Inserts the dead letter of an event stored at `at`, with no before-image of its row.
 pub async fn dead_event(db: &TestDatabase, event: Uuid, stream: Uuid, version: i32, at: &str) -> Uuid {
     db.insert(Row::stored_event(stream, version).id(event).at(at)).await;
     db.insert(DeadLetter::outbox().source(event).stream(stream)).await
 }
 
-async fn it_stands_between_its_waiting_neighbours(db: TestDatabase) {
+async fn a_message_is_placed_between_its_waiting_neighbours(db: TestDatabase) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     // Stored after the second one was, though its id is smaller.
@@ -213,7 +213,7 @@ async fn a_projection_item_is_claimed_in_the_order_of_its_event(db: TestDatabase
     assert_eq!(worker.claim(WorkTable::Perspective).await, [items[0]]);
 }
 
-async fn an_all_zero_stream_is_none(db: TestDatabase) {
+async fn an_all_zero_stream_counts_as_no_stream(db: TestDatabase) {
     let letter = db.insert(DeadLetter::outbox().stream(Uuid::nil())).await;
     let item = done(&db, letter, &[]);
     assert_eq!(
@@ -224,7 +224,7 @@ async fn an_all_zero_stream_is_none(db: TestDatabase) {
     assert!(row(&db, "wh_outbox", "message_id", message).await["stream_id"].is_null());
 }
 
-async fn the_ends_of_time_hinder_nothing(db: TestDatabase) {
+async fn extreme_timestamps_do_not_prevent_a_replay(db: TestDatabase) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().id(first).stream(stream).at("-infinity")).await;

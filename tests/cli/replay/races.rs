@@ -1,4 +1,4 @@
-//! A message goes in exactly once, whoever else is at it.
+//! A message is replayed exactly once under concurrency.
 
 use sqlx::Executor;
 use sqlx::postgres::PgListener;
@@ -22,7 +22,7 @@ on_every_era_and_e!(
     an_item_that_appears_meanwhile_is_not_marked_recovered,
     a_locked_dead_letter_ends_in_a_conflict,
     a_row_that_the_server_refuses_stops_no_other,
-    the_owner_of_the_stream_is_rung,
+    the_owner_of_the_stream_is_notified,
 );
 
 async fn two_operators_at_once_replay_a_message_once(db: TestDatabase) {
@@ -87,7 +87,6 @@ async fn the_services_own_recovery_and_an_operator_replay_a_message_once(db: Tes
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
 
-/// Until some session waits for a lock.
 async fn wait_for_lock(db: &TestDatabase) {
     for _ in 0..500 {
         let sql = "SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = current_database()";
@@ -154,7 +153,7 @@ async fn a_row_that_the_server_refuses_stops_no_other(db: TestDatabase) {
     assert_eq!(dead_letter(&db, good_letter).await["recovery_status"], db.era().status_once_back());
 }
 
-async fn the_owner_of_the_stream_is_rung(db: TestDatabase) {
+async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let instance = db.insert(Row::live_instance()).await;
     db.insert(Row::active_stream(stream, Some(instance))).await;

@@ -16,8 +16,8 @@ on_every_era_and_e!(
     a_promoted_outbox_row_comes_back_as_it_was,
     a_promoted_projection_item_comes_back_as_it_was,
     a_schedule_and_a_coalesce_group_do_not_come_back,
-    what_kept_a_promoted_row_from_running_is_told_before_it_runs,
-    json_null_comes_back_as_json_null_and_none_as_none,
+    what_kept_a_promoted_row_from_running_is_reported_before_it_runs,
+    json_null_and_sql_null_stay_distinct,
     the_event_store_restores_scope_flags_and_a_missing_body,
     what_the_envelope_tells_is_not_lost,
     a_lost_tenant_scope_needs_allow_lossy,
@@ -27,7 +27,7 @@ on_every_era_and_e!(
 on_eras!(
     [era_b B, era_c C, era_d D]
     a_promoted_inbox_row_comes_back_as_it_was,
-    whether_an_inbox_message_is_an_event_is_asked_of_its_type,
+    the_type_decides_whether_an_inbox_message_is_an_event,
     an_old_inbox_row_is_received_now_and_a_young_one_keeps_its_time,
 );
 
@@ -51,7 +51,7 @@ async fn a_promoted_outbox_row_comes_back_as_it_was(db: TestDatabase) {
             }
         }
         if db.era() >= Era::E {
-            // The service shares it out anew, gives it a position, and links it to its dead letter.
+            // The service assigns a new partition and a position, and links the row to its dead letter.
             expected.extend(["partition_number", "recovered_from_dead_letter_id"]);
             expected.extend((db.era() == Era::EPlus).then_some("emission_position"));
             expected.sort_unstable();
@@ -97,7 +97,7 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
         expected.push("failures");
     }
     if db.era() >= Era::E {
-        // Made anew by the service, which shares it out, links it to its dead letter and knows its version.
+        // The service recreates the row with a partition, a version and a link to its dead letter.
         expected.extend([
             "created_at",
             "partition_number",
@@ -124,7 +124,7 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
     assert!(after["coalesce_group"].is_null(), "{after}");
 }
 
-async fn what_kept_a_promoted_row_from_running_is_told_before_it_runs(db: TestDatabase) {
+async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: TestDatabase) {
     let mut kept = Vec::new();
     for table in WorkTable::replayed(db.era()) {
         let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
@@ -149,7 +149,7 @@ async fn what_kept_a_promoted_row_from_running_is_told_before_it_runs(db: TestDa
     }
 }
 
-async fn json_null_comes_back_as_json_null_and_none_as_none(db: TestDatabase) {
+async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
     for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
         for (metadata, scope) in [("null", Some("null")), ("null", None), ("{}", Some("null")), ("{}", None)]
         {
@@ -162,7 +162,7 @@ async fn json_null_comes_back_as_json_null_and_none_as_none(db: TestDatabase) {
             .await;
             promote(&db, id);
             if db.era() >= Era::E && metadata == "null" {
-                // The service's own function takes it for none: that is noticed, and nothing changes.
+                // The service's function treats it as missing. We detect that and change nothing.
                 assert_eq!(replay(&db, id, &[OUT_OF_ORDER]).json()["data"][0]["code"], "server-refused");
                 continue;
             }
@@ -217,7 +217,7 @@ async fn what_the_envelope_tells_is_not_lost(db: TestDatabase) {
     assert_eq!((&after["envelope_type"], &after["scope"]["t"]), (&json!(ENVELOPE_TYPE), &json!("acme")));
 }
 
-async fn whether_an_inbox_message_is_an_event_is_asked_of_its_type(db: TestDatabase) {
+async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
     let letter = |name: &str| DeadLetter::inbox().source(Uuid::now_v7()).message_type(name);
     let (event, unknown) =
         (db.insert(letter(MESSAGE_TYPE)).await, db.insert(letter("Shop.Ship, Shop")).await);
@@ -229,7 +229,7 @@ async fn whether_an_inbox_message_is_an_event_is_asked_of_its_type(db: TestDatab
 
 async fn a_lost_tenant_scope_needs_allow_lossy(db: TestDatabase) {
     for table in WorkTable::replayed(db.era()).filter(|&table| table != WorkTable::Perspective) {
-        // No hop tells whose it is.
+        // No hop names the tenant.
         let letter = table.dead_letter().column("envelope", json!({"event_data": {"p": {}}, "metadata": {}}));
         let letter = db.insert(letter).await;
         refused(&db, letter, &[OUT_OF_ORDER], "scope-lost");

@@ -32,7 +32,7 @@ async fn two_services(db: &TestDatabase) {
     .await;
 }
 
-/// Promotes in one service a message that came to be there; gives the message and its dead letter.
+/// Inserts and promotes a message in one service. Returns the message and its dead letter.
 async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid, Uuid) {
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -57,7 +57,7 @@ async fn promote_in(db: &TestDatabase, schema: &str, table: WorkTable) -> (Uuid,
     (message, serde_json::from_value(output.json()["data"][0]["dead_letter_id"].clone()).unwrap())
 }
 
-/// Copies a dead letter into the other service's table, as services that shared one in era B have it since.
+/// Copies a dead letter to the other service, as happened when services stopped sharing the table of era B.
 async fn copy(db: &TestDatabase, letter: Uuid, from: &str, to: &str) {
     if db.era() != Era::B {
         db.execute(&format!(

@@ -12,7 +12,7 @@ fn run(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
     program.args(args.iter().copied()).args(["--reason", "paid and shipped", "-o", "json"]).run()
 }
 
-/// Another person, who may approve: the URL.
+/// Creates a second person who may approve, and returns their URL.
 async fn second_person(db: &TestDatabase) -> String {
     let (role, url) = db.create_role().await;
     for more in [&[][..], &["--approver"]] {
@@ -55,7 +55,7 @@ async fn nobody_completes_a_saga_alone() {
 }
 
 #[tokio::test]
-async fn what_was_approved_is_the_saga_as_it_was() {
+async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     let (db, id) = paid("WAITING").await;
     let operation = planned(&db, &id).await;
     let other = second_person(&db).await;
@@ -64,7 +64,7 @@ async fn what_was_approved_is_the_saga_as_it_was() {
     let apply = ["operation", "apply", &operation, "--yes"];
     let output = run(&db, &db.url(), &apply).expect_status(6);
     assert!(output.stderr.contains("it has version 9, not 3"), "{}", output.stderr);
-    // Nothing was begun, so that the approval holds on.
+    // Nothing was started, so the approval is still valid.
     db.execute("UPDATE checkouts SET version = 3").await;
     run(&db, &db.url(), &apply).expect_status(0);
     assert_eq!(state(&db).await, "COMPLETED");

@@ -59,7 +59,7 @@ async fn a_saga_shows_what_the_query_gives_and_null_for_what_it_does_not() {
     assert_eq!((&row["version"], &row["deadline"]), (&json!("7"), &Value::Null));
     let listed = rows(&saga(&db, &["list", "--saga", "return", "-o", "json"]).expect_status(0));
     let row = &listed[0];
-    // No state is said to be a success, so that it is not known whether this one is.
+    // No success state is configured, so the outcome is unknown.
     assert_eq!((&row["standing"], &row["amount"]), (&json!("ended"), &json!("0.30")));
     assert_eq!((&row["state"], &row["started_at"]), (&Value::Null, &Value::Null));
 }
@@ -83,7 +83,7 @@ async fn states_and_standings_narrow_the_list() {
 }
 
 #[tokio::test]
-async fn a_value_that_cannot_be_read_is_told_and_hides_no_saga() {
+async fn a_value_that_cannot_be_read_is_reported_and_hides_no_saga() {
     let db = database().await;
     let config = r#"
 [saga.odd]
@@ -129,7 +129,7 @@ async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
     let db = database().await;
     let output = saga_with(&db, "", &["list"]).expect_status(78);
     assert!(output.stderr.contains("[saga.NAME]"), "{}", output.stderr);
-    // A faulty file is left out where the URL is given; then nothing is known of the sagas, which is not none.
+    // With a URL given, a broken file is ignored. The sagas are then unknown, which must not be reported as none.
     let output = saga_with(&db, "[saga.a]\nquery = 5", &["list"]).expect_status(78);
     assert!(output.stderr.contains("saga.a.query is an integer"), "{}", output.stderr);
 }

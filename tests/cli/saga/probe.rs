@@ -7,8 +7,7 @@ use serde_json::{Value, json};
 use super::{CONFIG, checkout, database, rows, saga, saga_with};
 use crate::support::database::TestDatabase;
 
-/// Asks by a shell script, which gets the id as its argument. Only one that hangs is to meet its time limit, however busy the
-/// machine is.
+/// Probes with a shell script that takes the id. Only a hanging script should time out, even on a busy machine.
 fn by_script(db: &TestDatabase, script: &str, id: &str) -> (Value, Duration) {
     let limit = if script.contains("sleep") { "1s" } else { "1m" };
     let config = format!(
@@ -29,7 +28,7 @@ async fn a_statement_answers_with_one_row() {
     db.execute(&format!("INSERT INTO orders_svc.captures VALUES ('{id}', 5)")).await;
     let answer = ask();
     assert_eq!((&answer["answer"], &answer["details"]["captures"]), (&json!("durable"), &json!("1")));
-    // Captured twice is no durable effect, and nothing to complete by.
+    // A double capture is not a durable effect, and does not justify completion.
     db.execute(&format!("INSERT INTO orders_svc.captures VALUES ('{id}', 5)")).await;
     assert_eq!(ask()["answer"], "repeated");
     db.execute("DROP TABLE orders_svc.captures").await;

@@ -22,7 +22,7 @@ pub const REFUND: &str = "WITH refund AS (DELETE FROM captures WHERE checkout = 
     log AS (INSERT INTO refunds SELECT $1::uuid, $2) \
     UPDATE checkouts SET state = 'COMPENSATED', version = version + 1, updated_at = now() WHERE id = $1::uuid";
 
-/// What brings a checkout to its good end.
+/// Configuration that completes a checkout.
 pub const COMPLETE: &str = "[saga.checkout.complete]\nsql = \"UPDATE checkouts SET state = 'COMPLETED', version = version + 1 WHERE id = $1::uuid\"\n";
 
 /// The configuration with these keys for the checkout and a compensation.
@@ -37,8 +37,8 @@ pub fn by_sql() -> String {
     format!("{config}{COMPLETE}")
 }
 
-/// A script that undoes a checkout from outside, by `psql` as it were: it notes its key, and does `more`. It is no file of its
-/// own, for one that was just written cannot be run while another thread starts a process.
+/// An external compensation script that logs its key and then runs `more`. It is inline because a newly written file
+/// cannot be executed while another thread spawns a process.
 pub fn script(folder: &Path, more: &str) -> String {
     let script = format!("echo \"$2\" >> '{}'\n{more}", folder.join("keys").display());
     format!("command = {}", json!(["sh", "-c", script, "undo", "{saga_id}", "{repair_key}"]))
@@ -128,7 +128,7 @@ async fn a_message_that_is_worked_on_stops_the_repair() {
 }
 
 #[tokio::test]
-async fn what_was_held_goes_back_where_the_repair_is_not_made() {
+async fn held_messages_are_released_if_the_repair_is_not_made() {
     let (db, id) = paid("PAID").await;
     let stream: Uuid = id.parse().unwrap();
     let row = db.insert(Row::outbox().stream(stream).at("-1h")).await;
@@ -138,7 +138,7 @@ async fn what_was_held_goes_back_where_the_repair_is_not_made() {
     let replay = ["replay", &dead, "--allow-out-of-order", "--reason", "r", "--yes"];
     Whizbang::new(&db).args(replay).run().expect_status(0);
     let before = db.checksum_wh_tables().await;
-    // Whoever comes to the saga between the answers and the effect has moved it on.
+    // Someone else advances the saga between the probes and the effect.
     let moves = "CREATE FUNCTION orders_svc.moves() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
             UPDATE orders_svc.checkouts SET version = 4; RETURN NULL; END $$;
         CREATE TRIGGER moves AFTER DELETE ON orders_svc.wh_outbox FOR EACH STATEMENT EXECUTE FUNCTION orders_svc.moves()";
@@ -174,7 +174,7 @@ async fn a_compensation_is_made_once_with_its_record_and_confirmed_by_the_probes
     assert_eq!((&parameters["saga_id"], &parameters["by"]), (&json!(id), &json!("person")));
     assert_eq!(parameters["invariant"], "checkout:past-deadline");
     assert_eq!(record["by"]["probes"], after["probes"]);
-    // Once more does nothing.
+    // Repeating the repair does nothing.
     let output = compensate(&db, &config, &id, &["--again"]).expect_status(6);
     assert_eq!(code(&output), "repaired");
     assert!(output.stdout.contains("--invariant"), "{}", output.stdout);
@@ -198,10 +198,10 @@ async fn what_is_pending_of_a_saga_is_held_before_it_is_compensated(db: TestData
     assert_eq!(count(&db, &format!("wh_outbox WHERE message_id = '{other}'")).await, 1);
 }
 
-/// That somebody holds a lock of a name.
+/// Whether anyone holds an advisory lock.
 pub const LOCKED: &str = "SELECT EXISTS (SELECT FROM pg_locks WHERE locktype = 'advisory' AND granted AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))";
 
-/// What the repair of a slow statement is doing.
+/// Whether the slow repair statement is running.
 const MAKING: &str = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND query LIKE '%slowly%' AND pid <> pg_backend_pid())";
 
 fn slowly(seconds: f32) -> String {
@@ -224,13 +224,13 @@ async fn a_stale_writer_is_rejected_by_the_version_of_the_saga() {
     let output = running.wait().expect_status(6);
     assert_eq!((code(&output), state_of_repair(&db).await), (json!("moved"), "refused".to_owned()));
     assert_eq!((count(&db, "refunds").await, count(&db, "captures").await), (0, 1));
-    // Nothing is known to be left of it, so that it can be made later.
+    // The repair left nothing behind, so it can be retried.
     compensate(&db, &by_sql(), &id, &[]).expect_status(0);
     assert_eq!(count(&db, "refunds").await, 1);
 }
 
 #[tokio::test]
-async fn at_the_same_moment_a_repair_is_made_once() {
+async fn concurrent_repairs_run_once() {
     let (db, id) = paid("PAID").await;
     let config = slowly(1.0);
     let programs: Vec<Whizbang> = (0..3)
@@ -259,7 +259,7 @@ async fn a_failed_compensation_stays_one_until_a_person_finishes_it() {
     assert!(row["message"].as_str().unwrap().contains("card expired"), "{row}");
     let finding = "SELECT invariant FROM whizbang_operator.findings WHERE state = 'open'";
     assert_eq!(db.scalar::<String>(finding).await, "checkout:compensation-failed");
-    // Neither time nor a look makes anything else of it, and nothing runs again by itself.
+    // Neither waiting nor probing changes the outcome, and nothing is retried automatically.
     compensate(&db, &failing, &id, &[]).expect_status(1);
     assert_eq!((state_of_repair(&db).await.as_str(), keys(folder.path()).len()), ("compensation-failed", 1));
     let to_failed = db.connect().await;
@@ -278,7 +278,7 @@ async fn a_failed_compensation_stays_one_until_a_person_finishes_it() {
 }
 
 #[tokio::test]
-async fn a_command_that_cannot_be_started_undid_nothing_and_failed_at_nothing() {
+async fn a_command_that_cannot_start_is_not_a_failed_compensation() {
     let (db, id) = paid("PAID").await;
     let row = db.insert(Row::outbox().stream(id.parse().unwrap())).await;
     let missing =
@@ -290,7 +290,7 @@ async fn a_command_that_cannot_be_started_undid_nothing_and_failed_at_nothing() 
 }
 
 #[tokio::test]
-async fn once_more_has_the_same_key() {
+async fn a_repeated_repair_uses_the_same_key() {
     let (db, id) = paid("PAID").await;
     let folder = tempfile::tempdir().unwrap();
     let config = config("settle = \"1ms\"", &script(folder.path(), "exit 4"));
@@ -301,7 +301,7 @@ async fn once_more_has_the_same_key() {
 }
 
 #[tokio::test]
-async fn a_further_try_that_did_nothing_takes_back_nothing_of_those_before() {
+async fn a_retry_that_did_nothing_keeps_the_effects_of_earlier_tries() {
     let (db, id) = paid("PAID").await;
     let folder = tempfile::tempdir().unwrap();
     compensate(&db, &config("settle = \"1ms\"", &script(folder.path(), "exit 4")), &id, &[]).expect_status(1);
@@ -319,7 +319,7 @@ async fn a_further_try_that_did_nothing_takes_back_nothing_of_those_before() {
 }
 
 #[tokio::test]
-async fn what_is_unknown_is_never_repaired_and_what_cannot_be_confirmed_not_begun() {
+async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
     let (db, id) = paid("PAID").await;
     let silent = by_sql().replace("count(*) > 0 AS durable", "NULL::boolean AS durable");
     assert_eq!(code(&compensate(&db, &silent, &id, &[]).expect_status(6)), "not-proved");
@@ -351,7 +351,7 @@ async fn a_dry_run_asks_and_changes_nothing() {
 }
 
 #[tokio::test]
-async fn a_statement_that_was_cut_off_did_nothing_and_is_made_by_the_next() {
+async fn an_interrupted_statement_has_no_effect_and_the_next_run_repeats_it() {
     let (db, id) = paid("PAID").await;
     let program = Whizbang::new(&db).config(&slowly(1.0));
     let program = program.args(["saga", "compensate", &id, "--reason", "r", "--yes"]);
@@ -380,7 +380,7 @@ async fn a_command_that_was_cut_off_is_unknown_and_never_repeated_by_itself() {
     assert_eq!(state_of_repair(&db).await, "started");
     let output = compensate(&db, &config, &id, &[]).expect_status(3);
     assert_eq!((code(&output), keys(folder.path()).len()), (json!("unknown"), 1));
-    // The participants are who can tell that it arrived after all.
+    // Only the participants can confirm that it took effect after all.
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'COMPENSATED'").await;
     compensate(&db, &config, &id, &[]).expect_status(0);
     assert_eq!((state_of_repair(&db).await.as_str(), keys(folder.path()).len()), ("done", 1));
@@ -403,7 +403,7 @@ pub async fn killed_while_it_holds(db: &TestDatabase, id: &str, more: &[&str]) -
 }
 
 #[tokio::test]
-async fn a_repair_that_was_cut_off_while_it_held_messages_is_gone_on_with() {
+async fn a_repair_interrupted_while_holding_messages_is_resumed() {
     let (db, id) = paid("PAID").await;
     killed_while_it_holds(&db, &id, &[]).await;
     let output = compensate(&db, &by_sql(), &id, &[]).expect_status(0);
@@ -412,7 +412,7 @@ async fn a_repair_that_was_cut_off_while_it_held_messages_is_gone_on_with() {
 }
 
 #[tokio::test]
-async fn what_a_cut_off_repair_held_goes_back_where_it_is_not_made_any_more() {
+async fn an_abandoned_repair_releases_its_held_messages() {
     let (db, id) = paid("PAID").await;
     let row = killed_while_it_holds(&db, &id, &[]).await;
     let silent = by_sql().replace("count(*) > 0 AS durable", "NULL::boolean AS durable");
@@ -422,7 +422,7 @@ async fn what_a_cut_off_repair_held_goes_back_where_it_is_not_made_any_more() {
 }
 
 #[tokio::test]
-async fn who_interrupts_a_repair_is_not_told_that_nothing_was_changed() {
+async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
     let (db, id) = paid("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
     let program = Whizbang::new(&db).config(&slowly(20.0));

@@ -69,13 +69,13 @@ async fn messages_of_closed_sagas_stay_dead(db: TestDatabase) {
     assert!(back);
 }
 
-// What a guard needs and cannot read ends the change, for ids, for a filter, and for what was planned before.
+// If a guard cannot read what it needs, the change fails, whether it came from ids, a filter or an earlier plan.
 #[tokio::test]
-async fn what_cannot_be_known_of_the_sagas_ends_the_replay() {
+async fn unreadable_sagas_stop_the_replay() {
     let db = database().await;
     checkout(1, "COMPENSATING").insert(&db).await;
     let dead = letter(&db, 1).await;
-    // The first of a filter, and of no saga.
+    // The filter's first match, which belongs to no saga.
     db.insert(DeadLetter::outbox().column("stream_id", json!(null)).at("-1h")).await;
     let planned = plan(&db, CONFIG, &["--table", "outbox", "--status", "pending", "--plan-only"]);
     let planned = planned.expect_status(0).json()["summary"]["operation_id"].as_str().unwrap().to_owned();
@@ -102,7 +102,7 @@ async fn what_cannot_be_known_of_the_sagas_ends_the_replay() {
         }
         assert_eq!(db.checksum_wh_tables().await, before, "{told}");
     }
-    // What failed is on record; to be done is what was planned before, and no more.
+    // The failures are recorded. Only the earlier plan is still open.
     let open = "SELECT string_agg(operation_id::text, ' ') FROM whizbang_operator.operations WHERE state <> 'failed'";
     assert_eq!(db.scalar::<String>(open).await, planned);
     let used: bool = db.scalar("SELECT is_called FROM orders_svc.numbers").await;
@@ -112,11 +112,11 @@ async fn what_cannot_be_known_of_the_sagas_ends_the_replay() {
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let projection = db.insert(DeadLetter::perspective().stream(stream).event(event)).await.to_string();
     replay(&db, &configurations[1].0, &[&projection]).expect_status(0);
-    // Who takes closed sagas along need not know them.
+    // Including closed sagas makes the query unnecessary.
     replay(&db, &configurations[0].0, &[&dead, INCLUDE]).expect_status(0);
 }
 
-// Where replay leaves inbox messages to the service, that would run them all the same.
+// Replay hands some inbox messages to the service, which would run them regardless of the saga.
 #[tokio::test]
 async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
     let db = database().await;
@@ -133,7 +133,7 @@ async fn the_service_is_asked_for_no_message_of_a_closed_saga() {
 }
 
 #[tokio::test]
-async fn a_place_in_the_metadata_tells_the_saga_too() {
+async fn a_metadata_path_also_identifies_the_saga() {
     let db = database().await;
     db.execute(
         r#"INSERT INTO orders_svc.wh_per_returns (data) VALUES ('{"ReturnId": "R-1", "Done": true}'), ('{"ReturnId": "R-2", "Done": false}')"#,

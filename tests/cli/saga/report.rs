@@ -45,13 +45,13 @@ async fn a_report_tells_success_times_what_is_late_and_money_at_risk() {
     }
     let rate = row["success_rate"].as_f64().unwrap();
     assert!((rate - 11.0 / 13.0).abs() < 1e-3, "{rate}");
-    // 1 to 10 minutes and twice 20: the sixth of twelve, and the last but none.
+    // Durations are 1 to 10 minutes and twice 20. The median is the sixth of twelve, and p95 is the last.
     let (median, p95) = (row["median_time"].to_string(), row["p95_time"].to_string());
     assert!(median.contains('6') && p95.contains("20"), "{median} {p95}");
 }
 
 #[tokio::test]
-async fn a_report_over_time_goes_by_the_beginning_and_since_never_hides_what_is_open() {
+async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     let db = database().await;
     checkout(1, "COMPLETED").times("-50h", "-49h").insert(&db).await;
     checkout(2, "COMPLETED").times("-3h", "-2h").insert(&db).await;

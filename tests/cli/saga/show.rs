@@ -108,7 +108,7 @@ async fn messages_are_found_by_their_metadata() {
 }
 
 #[tokio::test]
-async fn what_is_not_known_of_a_saga_is_told() {
+async fn what_is_not_known_of_a_saga_is_reported() {
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;
     saga(&db, &["show", "nonsense"]).expect_status(6);

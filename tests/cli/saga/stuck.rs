@@ -62,7 +62,7 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
 }
 
 #[tokio::test]
-async fn what_a_missing_column_would_tell_is_said_and_not_guessed() {
+async fn a_missing_column_is_reported_and_not_guessed() {
     let db = database().await;
     let config = r#"
 [saga.bare]

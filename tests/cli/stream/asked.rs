@@ -16,7 +16,7 @@ on_every_era!(
     an_id_that_leads_nowhere_is_not_called_free,
     a_lane_that_nothing_blocks_takes_two_lines,
     commands_name_the_schema_that_was_given,
-    where_leads_from_an_order_to_its_stream,
+    the_where_flag_leads_from_an_order_to_its_stream,
 );
 
 async fn any_id_leads_to_its_stream(db: TestDatabase) {
@@ -89,7 +89,7 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
     assert_eq!(ids.stdout, format!("{head}\n"));
 }
 
-async fn where_leads_from_an_order_to_its_stream(db: TestDatabase) {
+async fn the_where_flag_leads_from_an_order_to_its_stream(db: TestDatabase) {
     let (stream, other) = (Uuid::now_v7(), Uuid::now_v7());
     for (stream, order) in [(stream, "4712"), (other, "4713")] {
         db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;

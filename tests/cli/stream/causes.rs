@@ -12,15 +12,15 @@ use crate::support::row::Row;
 use crate::support::worker::Worker;
 
 on_every_era!(
-    a_lease_that_ran_out_is_told_by_its_instance,
+    an_expired_lease_is_explained_by_its_instance,
     without_an_instance_nothing_is_claimed,
     a_row_that_no_rule_explains_shows_its_columns,
     a_park_of_ours_is_named,
-    an_occurrence_that_an_operator_parked_is_told_from_one_that_failed,
+    a_parked_occurrence_is_distinguished_from_a_failed_one,
     a_role_that_may_not_read_our_records_is_served,
 );
 
-async fn a_lease_that_ran_out_is_told_by_its_instance(db: TestDatabase) {
+async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
     let (live, gone) = (db.insert(Row::live_instance()).await, db.insert(Row::gone_instance()).await);
     for (holder, cause) in [(live, "dead-lease-instance-alive"), (gone, "dead-lease-not-reclaimed")] {
         let stream = Uuid::now_v7();
@@ -74,8 +74,8 @@ async fn a_park_of_ours_is_named(db: TestDatabase) {
     }
 }
 
-// It never ran: neither did it fail, nor did the service park it.
-async fn an_occurrence_that_an_operator_parked_is_told_from_one_that_failed(db: TestDatabase) {
+// The occurrence never ran, so it neither failed nor was parked by the service.
+async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase) {
     let (stream, schedule) = (Uuid::now_v7(), db.insert(Row::schedule(1)).await);
     let head = db.insert(Row::outbox().stream(stream).occurrence_of(schedule, 1).at("-9m")).await.to_string();
     let park = ["park", &head, "--reason", "wrong rates", "--actor", "ada", "--yes"];

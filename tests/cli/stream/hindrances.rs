@@ -1,4 +1,4 @@
-//! What keeps messages waiting although nothing in their streams does is named with its cure, wherever somebody looks.
+//! Causes of delay outside a stream are reported, with a remedy, by every relevant command.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -43,7 +43,7 @@ async fn a_message_that_starves_the_inbox_is_named(db: TestDatabase) {
     assert_eq!(told(&db, hog, &cure), [db.era() >= Era::D; 4]);
 }
 
-/// Whether each of these says so: the overview, the list of streams, what is shown of the message, the doctor.
+/// Whether `words` appears in the overview, the stream list, `message show` and `doctor`.
 fn told(db: &TestDatabase, message: Uuid, words: &str) -> [bool; 4] {
     let message = message.to_string();
     let looks: [&[&str]; 4] =

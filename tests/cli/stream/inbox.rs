@@ -12,7 +12,7 @@ use crate::support::row::{Row, time};
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era};
 
-on_every_era!(an_inbox_runs_past_a_parked_row, each_cause_of_an_inbox_row_is_told_in_words);
+on_every_era!(an_inbox_runs_past_a_parked_row, each_cause_of_an_inbox_row_is_reported_in_words);
 on_eras!([era_d D, era_e E, era_e_plus EPlus] what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure);
 
 /// Facts §4: one waiting message without a stream and with an interactive priority starves the others.
@@ -87,7 +87,7 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
 }
 
 /// Each cause that an inbox row may have, in words: what the row does, and why.
-async fn each_cause_of_an_inbox_row_is_told_in_words(db: TestDatabase) {
+async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     let alive = |row: Row| row.column("last_heartbeat_at", time("1h"));
     let gone = db.insert(Row::gone_instance()).await;
     let row = || Row::inbox().at("-9m");

@@ -14,13 +14,13 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 on_every_era!(
-    where_looks_into_metadata_scope_and_body_of_each_table,
+    the_where_flag_looks_into_metadata_scope_and_body_of_each_table,
     a_row_that_cannot_be_read_is_a_placeholder,
-    a_list_goes_on_after_any_name,
-    an_at_most_once_occurrence_is_told_however_its_keys_are_written,
+    paging_continues_after_any_name,
+    an_at_most_once_occurrence_is_recognized_in_any_key_spelling,
 );
 
-async fn where_looks_into_metadata_scope_and_body_of_each_table(db: TestDatabase) {
+async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: TestDatabase) {
     let streams = |verb: &str, condition: &str| -> Vec<String> {
         let report = run(&db, &["stream", verb, "--where", condition]);
         let rows = report["data"].as_array().unwrap().iter();
@@ -63,7 +63,7 @@ async fn where_looks_into_metadata_scope_and_body_of_each_table(db: TestDatabase
 }
 
 #[tokio::test]
-async fn where_says_when_it_leads_to_more_than_is_followed() {
+async fn the_where_flag_says_when_it_hits_its_limit() {
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(Row::outbox().stream(Uuid::now_v7()).metadata(json!({"tenant": "zeta"}))).await;
     db.execute(&format!(
@@ -124,7 +124,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     assert!(said.contains(&format!("row {odd} could not be read")), "{said}");
 }
 
-async fn a_list_goes_on_after_any_name(db: TestDatabase) {
+async fn paging_continues_after_any_name(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for name in ["a\u{1b}[2J\n", "b~%7E`'\u{202e}", "c"] {
         db.insert(Row::perspective_event().stream(stream).perspective(name).parked()).await;
@@ -146,7 +146,7 @@ async fn a_list_goes_on_after_any_name(db: TestDatabase) {
     }
 }
 
-async fn an_at_most_once_occurrence_is_told_however_its_keys_are_written(db: TestDatabase) {
+async fn an_at_most_once_occurrence_is_recognized_in_any_key_spelling(db: TestDatabase) {
     let (stream, schedule) = (Uuid::now_v7(), db.insert(Row::schedule(1)).await);
     let metadata = json!({"ScheduleId": schedule, "DeliveryGuarantee": 1});
     let occurrence = |at: &str| Row::outbox().stream(stream).at(at).metadata(metadata.clone());

@@ -18,7 +18,7 @@ on_every_era!(
     a_retrying_outbox_row_blocks_until_its_time,
     further_blockers_go_on_blocking,
     a_mere_lease_does_not_block_an_outbox,
-    rows_of_one_time_do_not_block_each_other,
+    rows_with_equal_times_do_not_block_each_other,
     an_at_most_once_occurrence_names_its_schedule,
     a_row_without_stream_is_never_blocked,
 );
@@ -106,7 +106,7 @@ async fn a_mere_lease_does_not_block_an_outbox(db: TestDatabase) {
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([follower]));
 }
 
-async fn rows_of_one_time_do_not_block_each_other(db: TestDatabase) {
+async fn rows_with_equal_times_do_not_block_each_other(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
     let (stream, at) = (Uuid::now_v7(), crate::support::row::time("-5m"));
     db.insert(Row::outbox().stream(stream).at(&at).parked()).await;

@@ -22,7 +22,7 @@ on_every_era!(the_list_the_explanation_the_overview_and_a_park_agree);
 const LANES: usize = 24;
 const ROWS: usize = 4;
 
-/// What may be wrong with a row, or right.
+/// The condition of a row, healthy or not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Trouble {
     None,
@@ -70,7 +70,7 @@ impl Trouble {
 
 /// What may be wrong with a stream: its owner, and the cursor of its projection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Around {
+enum StreamCondition {
     Nothing,
     OwnerLive,
     OwnerGone,
@@ -78,7 +78,7 @@ enum Around {
     CursorRewinding,
 }
 
-impl Around {
+impl StreamCondition {
     const ALL: [Self; 5] =
         [Self::Nothing, Self::OwnerLive, Self::OwnerGone, Self::CursorLocked, Self::CursorRewinding];
 }
@@ -87,12 +87,12 @@ impl Around {
 #[derive(Clone, Debug)]
 struct Lane {
     table: Index,
-    around: Around,
+    around: StreamCondition,
     rows: Vec<(Trouble, bool)>,
 }
 
 fn lanes() -> impl Strategy<Value = Vec<Lane>> {
-    let around = prop_oneof![4 => Just(Around::Nothing), 2 => select(Around::ALL.to_vec())];
+    let around = prop_oneof![4 => Just(StreamCondition::Nothing), 2 => select(StreamCondition::ALL.to_vec())];
     let trouble = prop_oneof![1 => Just(Trouble::None), 2 => select(Trouble::ALL.to_vec())];
     let rows = prop::collection::vec((trouble, prop::bool::weighted(0.2)), 1..=ROWS);
     let lane = (any::<Index>(), around, rows).prop_map(|(table, around, rows)| Lane { table, around, rows });
@@ -111,22 +111,22 @@ async fn insert(db: &TestDatabase, lane: &Lane, instances: &Instances, number: u
     // One in eight is without stream, where the table allows that.
     let alone = number.is_multiple_of(8) && table != WorkTable::Perspective;
     match lane.around {
-        Around::OwnerLive => {
+        StreamCondition::OwnerLive => {
             db.insert(Row::active_stream(stream, Some(instances.live))).await;
         }
-        Around::OwnerGone => {
+        StreamCondition::OwnerGone => {
             db.insert(Row::active_stream(stream, Some(instances.gone))).await;
         }
-        Around::CursorLocked => {
+        StreamCondition::CursorLocked => {
             let cursor = Row::cursor(stream, None)
                 .column("stream_lock_instance_id", json!(instances.live))
                 .column("stream_lock_expiry", time("10m"));
             db.insert(cursor).await;
         }
-        Around::CursorRewinding => {
+        StreamCondition::CursorRewinding => {
             db.insert(Row::cursor(stream, None).column("status", 34)).await;
         }
-        Around::Nothing => {}
+        StreamCondition::Nothing => {}
     }
     let mut rows = Vec::new();
     let mut at = time(&format!("-{}m", 200 - number));
@@ -183,7 +183,8 @@ fn troubled(era: Era, table: WorkTable, row: Row, trouble: Trouble, instances: &
     }
 }
 
-/// What the list has to say of a lane that `stream blocked ID` explains so: its head and cause, if it is listed.
+/// The head and cause that the list should show, given this lane from `stream blocked ID`. `None` if it should not be
+/// listed.
 fn listed(lane: &Value) -> Option<(String, String)> {
     let head = |row: &Value| {
         let text = |key: &str| row[key].as_str().unwrap().to_owned();
@@ -192,7 +193,7 @@ fn listed(lane: &Value) -> Option<(String, String)> {
     let idle = |(_, cause): &(String, String)| cause != "live-lease";
     let stands = |cause: &str| lane["state"] == "stalled" || cause.starts_with("cursor-");
     if lane["state"] == "blocked" {
-        // What a live instance works on is no trouble; what blocks behind it is.
+        // A row that a live instance is processing is fine, but a blocker behind it counts.
         let further = lane["further_blockers"].as_array().cloned().unwrap_or_default();
         return [lane.clone()].iter().chain(&further).map(head).find(idle);
     }
@@ -245,7 +246,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
     }
     assert_eq!(explained, rows.len(), "every row listed is explained");
 
-    // The numbers over all are those of the rows.
+    // The totals match the rows.
     let stalled = rows.iter().filter(|row| row["stalled"] == true).count();
     let blocked = rows.iter().filter(|row| !row["followers"].is_null()).count();
     let numbers = json!({
@@ -260,7 +261,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
         rows.iter().filter(|row| row["stalled"] == true).map(|row| row["message_id"].clone()).collect();
     assert_eq!((ids(&only["data"]), &only["summary"]), (expected, &numbers));
 
-    // A page after another is the whole.
+    // The pages add up to the whole list.
     let mut paged = Vec::new();
     let mut after = Vec::new();
     loop {
@@ -282,7 +283,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
     let worst: Vec<Value> = rows.iter().take(5).map(shown).collect();
     assert_eq!(record["worst_streams"].as_array().unwrap().iter().map(shown).collect::<Vec<_>>(), worst);
 
-    // A park tells of the same rows behind: of those whose lanes it would freeze at all.
+    // A park preview reports the same followers, for the lanes that it would freeze.
     for row in rows.iter().filter(|row| !row["followers"].is_null()) {
         let id = row["message_id"].as_str().unwrap();
         let plan = Whizbang::new(&db).args(["park", id, "--dry-run", "--reason", "test", "-o", "json"]).run();
@@ -291,7 +292,7 @@ async fn the_list_the_explanation_the_overview_and_a_park_agree(db: TestDatabase
             let (_, rest) = warning.as_str()?.split_once(": ")?;
             rest.split_once(" row")?.0.parse::<u64>().ok()
         });
-        // Neither a finished row is parked, nor one whose schedule is that of its group.
+        // Finished rows and rows scheduled with their group cannot be parked.
         if row["cause"] != "finished-but-scheduled" && row["cause"] != "coalescing" {
             assert_eq!(told.unwrap_or(0), row["followers"].as_u64().unwrap(), "{row}\n{warnings}");
         }

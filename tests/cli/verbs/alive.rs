@@ -1,4 +1,4 @@
-//! Who is alive, and whose rows are left alone therefore: the service's own function says it, where there is one.
+//! Rows of live instances are left alone. The service's liveness function decides, if there is one.
 
 use serde_json::json;
 use uuid::Uuid;

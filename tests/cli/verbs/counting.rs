@@ -1,4 +1,4 @@
-//! What waits behind a row is good to know and not needed: it is looked at for half a second at the most.
+//! Counting a row's followers is optional, so it is limited to half a second.
 
 use std::time::{Duration, Instant};
 
@@ -12,11 +12,11 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::{on_eras, on_every_era};
 
-on_every_era!(what_is_too_much_to_count_is_said_to_be_unknown);
+on_every_era!(a_count_that_is_too_large_is_unknown);
 // It takes long: two eras are enough.
-on_eras!([era_c C, era_e_plus EPlus] what_takes_longer_than_half_a_second_to_count_is_said_to_be_unknown);
+on_eras!([era_c C, era_e_plus EPlus] a_count_that_takes_over_half_a_second_is_unknown);
 
-/// Makes every row of a table cost 40 ms to see, for a role with the printed grants; gives that role's URL.
+/// Makes each row take 40 ms to read for a role with the printed grants. Returns the role's URL.
 async fn slow_operator(db: &TestDatabase, table: WorkTable) -> String {
     let (role, url) = db.create_role().await;
     let grants = Whizbang::new(db).args(["migrate", "grants", "--role", &role]).run().expect_status(0);
@@ -32,7 +32,7 @@ async fn slow_operator(db: &TestDatabase, table: WorkTable) -> String {
     url
 }
 
-async fn what_takes_longer_than_half_a_second_to_count_is_said_to_be_unknown(db: TestDatabase) {
+async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         let stream = Uuid::now_v7();
         let head = db.insert(table.row().stream(stream).at("-9m")).await;
@@ -51,7 +51,7 @@ async fn what_takes_longer_than_half_a_second_to_count_is_said_to_be_unknown(db:
         assert_eq!(parked["result"], "done", "{parked}");
         let warning = parked["warnings"][0].as_str().unwrap();
         assert!(warning.contains("not counted") && !warning.contains("41"), "{warning}");
-        // The time limit was that of the look alone, and what it ended was not the transaction.
+        // The timeout cancelled only the count, not the transaction.
         assert_eq!(state(&db, table, head, "scheduled_for").await.as_deref(), Some("infinity"), "{table:?}");
 
         let last = db.insert(table.row().stream(stream).failed("boom").attempts(3).scheduled_in("5m")).await;
@@ -63,7 +63,7 @@ async fn what_takes_longer_than_half_a_second_to_count_is_said_to_be_unknown(db:
     }
 }
 
-async fn what_is_too_much_to_count_is_said_to_be_unknown(db: TestDatabase) {
+async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     db.execute(&format!(

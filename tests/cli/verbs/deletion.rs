@@ -9,9 +9,12 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-on_every_era!(what_is_let_run_is_not_deleted, no_verb_lets_a_row_wait_past_its_deletion_unsaid);
+on_every_era!(
+    a_row_that_is_allowed_to_run_is_not_deleted,
+    no_verb_silently_lets_a_row_wait_past_its_deletion
+);
 
-async fn what_is_let_run_is_not_deleted(db: TestDatabase) {
+async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let inbox = if db.era() >= Era::D {
         "wh_inbox AS i JOIN wh_inbox_state AS s USING (message_id)"
@@ -52,7 +55,7 @@ async fn what_is_let_run_is_not_deleted(db: TestDatabase) {
     }
 }
 
-async fn no_verb_lets_a_row_wait_past_its_deletion_unsaid(db: TestDatabase) {
+async fn no_verb_silently_lets_a_row_wait_past_its_deletion(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;
     let row = || Row::inbox().at("-5d").scheduled_in("8d").message_type("Kept.Parked");
     let parked = db.insert(row()).await;

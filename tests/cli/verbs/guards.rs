@@ -71,7 +71,7 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             );
         }
     }
-    // A lease that never ends is one, too; that of an instance that is gone is none.
+    // An infinite lease counts. The lease of a vanished instance does not.
     for verb in VERBS {
         let row = || if verb[0] == "unpark" { Row::outbox().parked() } else { Row::outbox() };
         let endless = text(db.insert(row().column("instance_id", text(live))).await);
@@ -104,8 +104,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
         let id = text(db.insert(table.row().metadata(words.clone()).parked()).await);
         assert_eq!(codes(&change(&db, 6, &["retry", &id])), [json!("at-most-once")], "{table:?}");
     }
-    // Out of the way and held it cannot run again; but parked until a time it would, as it would without a lease
-    // that keeps it.
+    // Promoted and held, it cannot run again. It would after a timed park, or once its lease is released.
     let leased = Row::outbox().occurrence_of(schedule, 1).leased_by(gone, "5m");
     for row in [row(), leased] {
         let id = text(db.insert(row).await);
@@ -124,7 +123,7 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
         let output = change(&db, 6, &line(verb, &text(id), &[]));
         let item = item(&output);
         assert_eq!(codes(&output), [json!("ambiguous")]);
-        // What stands against one of the two is said of neither.
+        // An objection to one of the two rows is attributed to neither.
         assert_eq!((&item["table"], &item["message_id"]), (&json!(null), &json!(null)), "{verb:?}");
         assert_eq!(item["message"], "the id is in outbox and inbox; name one with --table");
         let output = change(&db, 6, &line(verb, &text(id), &["--expect", "1"]));
@@ -284,7 +283,7 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
         }
         assert_eq!(codes(&change(&db, 6, &["unpark", &parked])), [json!("coalescing")]);
         assert_eq!(before, db.checksum_wh_tables().await);
-        // For the reason that is given: no claim takes it, due or not.
+        // The stated reason is true: the row is not claimed, due or not.
         assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
         for verb in [&["release"][..], &["promote", "--generation", "g"]] {
             let output = change(&db, 0, &line(verb, &waits, &[]));

@@ -17,13 +17,13 @@ on_every_era_and_e!(
     a_parked_projection_row_blocks_its_perspective_alone,
     a_stream_goes_on_past_a_parked_inbox_row,
     an_inbox_row_is_not_parked_past_its_deletion,
-    parking_until_a_time_is_no_park_for_ever,
+    a_timed_park_is_not_permanent,
     a_time_that_has_passed_is_a_usage_error,
     a_parked_row_is_not_parked_again,
     unpark_goes_back_to_the_schedule_from_before,
     a_row_that_others_parked_is_claimable_now,
     who_parked_a_row_is_named_to_whoever_lets_it_run,
-    a_row_that_is_not_as_we_parked_it_is_not_parked,
+    a_row_that_changed_since_our_park_does_not_count_as_parked,
     a_park_that_was_ended_is_credited_to_nobody,
     unpark_refuses_a_row_at_the_cap,
 );
@@ -101,7 +101,7 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     change(&db, 0, &["park", &text(id), "--until", "+26d"]);
     change(&db, 6, &["park", &text(id), "--until", "+28d"]);
 
-    // When it is deleted is not guessed; what is never deleted does not need it.
+    // The deletion time is never guessed. Rows that are never deleted do not need it.
     db.execute(
         "UPDATE wh_settings SET setting_value = 'a month' WHERE setting_key = 'stuck_inbox_retention_days'",
     )
@@ -111,7 +111,7 @@ async fn an_inbox_row_is_not_parked_past_its_deletion(db: TestDatabase) {
     change(&db, 0, &["park", &text(db.insert(Row::outbox()).await), "--until", "+2d"]);
 }
 
-async fn parking_until_a_time_is_no_park_for_ever(db: TestDatabase) {
+async fn a_timed_park_is_not_permanent(db: TestDatabase) {
     for table in WorkTable::ALL {
         let id = db.insert(table.row()).await;
         change(&db, 0, &["park", &text(id), "--until", "+2h"]);
@@ -191,7 +191,7 @@ async fn who_parked_a_row_is_named_to_whoever_lets_it_run(db: TestDatabase) {
     }
 }
 
-async fn a_row_that_is_not_as_we_parked_it_is_not_parked(db: TestDatabase) {
+async fn a_row_that_changed_since_our_park_does_not_count_as_parked(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     assert_eq!(codes(&change(&db, 6, &["unpark", &text(id)])), [json!("not-parked")]);
     change(&db, 0, &["park", &text(id), "--until", "+2h"]);

@@ -21,15 +21,15 @@ on_every_era_and_e!(
     give_up_settles_the_dead_letter,
     let_service_recover_leaves_it_due_and_says_what_follows,
     the_last_real_error_is_kept_exactly_once,
-    the_error_is_kept_whatever_the_function_makes_of_it,
+    the_error_is_kept_however_the_service_function_treats_it,
     the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
     the_generation_is_that_of_the_newest_dead_letter,
     without_a_generation_one_must_be_given,
     a_row_that_the_function_destroys_is_put_back,
     the_row_is_recorded_as_it_was,
     a_dry_run_names_no_dead_letter,
-    an_earlier_dead_letter_that_brings_it_back_is_told,
-    a_row_that_no_replay_puts_back_is_told_before_and_has_an_undo,
+    an_earlier_dead_letter_that_brings_it_back_is_reported,
+    an_unreplayable_row_gets_a_warning_and_can_be_undone,
 );
 
 /// A generation that promote finds.
@@ -190,12 +190,12 @@ async fn the_last_real_error_is_kept_exactly_once(db: TestDatabase) {
     }
 }
 
-async fn the_error_is_kept_whatever_the_function_makes_of_it(db: TestDatabase) {
+async fn the_error_is_kept_however_the_service_function_treats_it(db: TestDatabase) {
     generation(&db).await;
-    // The column by which the function's ways are guessed now tells the wrong thing.
+    // Make the column from which we infer the function's behaviour misleading.
     db.execute(match db.era() {
         Era::B => "ALTER TABLE wh_message_deduplication ADD COLUMN observation_count int NOT NULL DEFAULT 1",
-        // The inbox is split since, so that the way of era B is not even possible there.
+        // These eras split the inbox, so era B's behaviour is impossible.
         Era::D | Era::E | Era::EPlus => return,
         _ => "ALTER TABLE wh_message_deduplication DROP COLUMN observation_count",
     })
@@ -361,7 +361,7 @@ async fn without_dead_letters_nothing_is_promoted() {
 }
 
 #[tokio::test]
-async fn where_services_share_the_table_the_generation_is_the_own_one() {
+async fn a_shared_table_still_gives_the_services_own_generation() {
     let db = TestDatabase::new(Era::B).await;
     db.execute("CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)")
         .await;
@@ -388,7 +388,7 @@ async fn a_dry_run_names_no_dead_letter(db: TestDatabase) {
     }
 }
 
-async fn an_earlier_dead_letter_that_brings_it_back_is_told(db: TestDatabase) {
+async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase) {
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     for (row, letter) in
@@ -405,7 +405,7 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_told(db: TestDatabase) {
     }
 }
 
-async fn a_row_that_no_replay_puts_back_is_told_before_and_has_an_undo(db: TestDatabase) {
+async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
     generation(&db).await;
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;

@@ -19,7 +19,7 @@ on_every_era_and_e!(
     reset_attempts_gives_a_row_at_the_cap_another_try,
     release_frees_what_a_vanished_instance_holds,
     release_refuses_a_live_lease_and_a_row_without_one,
-    what_keeps_a_due_row_from_being_claimed_is_told,
+    what_keeps_a_due_row_from_being_claimed_is_reported,
 );
 
 async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
@@ -154,7 +154,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
     assert_eq!(worker.claim(WorkTable::Inbox).await, [id]);
 }
 
-async fn what_keeps_a_due_row_from_being_claimed_is_told(db: TestDatabase) {
+async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
     let told = |output: &crate::support::command::Output| item(output)["warnings"].to_string();
     let inbox = db.insert(Row::inbox().column("stream_id", json!(null))).await;
     let output = change(&db, 0, &["retry", &text(inbox)]);

@@ -1,4 +1,4 @@
-//! Who is rung after a change, so that a row is taken at once and not at the next poll.
+//! Notifications after a change, which get a row claimed without waiting for the next poll.
 
 use std::time::Duration;
 
@@ -13,10 +13,10 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::{on_eras, on_every_era};
 
-on_every_era!(the_owner_of_the_stream_is_rung, nobody_is_rung_for_rows_that_wait_for_nothing);
+on_every_era!(the_owner_of_the_stream_is_notified, nobody_is_notified_for_rows_that_wait_for_nothing);
 on_eras!([era_d D, era_e E, era_e_plus EPlus] what_the_service_queued_is_sent_after_the_commit);
 
-/// Hears what is rung at some instances.
+/// Listens for notifications to some instances.
 struct Bells {
     listener: PgListener,
 }
@@ -29,7 +29,7 @@ impl Bells {
         Self { listener }
     }
 
-    /// Channels and words since the last call.
+    /// Channels and payloads received since the last call.
     async fn heard(&mut self) -> Vec<(String, String)> {
         let mut rung = Vec::new();
         while let Ok(ring) = tokio::time::timeout(Duration::from_millis(300), self.listener.recv()).await {
@@ -55,7 +55,7 @@ fn word(table: WorkTable) -> String {
     .to_owned()
 }
 
-async fn the_owner_of_the_stream_is_rung(db: TestDatabase) {
+async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     let (owner, other) = (db.insert(live_instance()).await, db.insert(live_instance()).await);
     let gone = db.insert(Row::gone_instance()).await;
     let mut bells = Bells::of(&db, &[owner, other]).await;
@@ -82,7 +82,7 @@ async fn the_owner_of_the_stream_is_rung(db: TestDatabase) {
             assert_eq!(heard, [(channel(owner), word(table))], "{verb:?} {table:?}");
         }
     }
-    // Without a stream, or an owner, everyone is.
+    // Without a stream or an owner, all instances are notified.
     let id = db.insert(Row::outbox().column("stream_id", json!(null)).scheduled_in("5m")).await;
     let output = change(&db, 0, &["retry", &text(id)]);
     assert!(item(&output)["message"].as_str().unwrap().ends_with("all 2 live instances are notified"));
@@ -95,7 +95,7 @@ async fn the_owner_of_the_stream_is_rung(db: TestDatabase) {
     assert!(item(&output)["message"].as_str().unwrap().contains("no instance of the service is alive"));
 }
 
-async fn nobody_is_rung_for_rows_that_wait_for_nothing(db: TestDatabase) {
+async fn nobody_is_notified_for_rows_that_wait_for_nothing(db: TestDatabase) {
     let owner = db.insert(live_instance()).await;
     let mut bells = Bells::of(&db, &[owner]).await;
     for row in [Row::inbox(), Row::outbox().column("stream_id", json!(null))] {
@@ -111,7 +111,7 @@ async fn what_the_service_queued_is_sent_after_the_commit(db: TestDatabase) {
     let owner = db.insert(live_instance()).await;
     let mut bells = Bells::of(&db, &[owner]).await;
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
-    // As a function of the service does that takes part in the change.
+    // Imitate a service function that runs as part of the change.
     db.execute(&format!(
         "CREATE FUNCTION queue() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path FROM CURRENT AS $$
          BEGIN

@@ -1,4 +1,4 @@
-//! Several at one row: two operators, a worker, and a program that is killed in the middle.
+//! Contention for one row: two operators, a worker, and a program killed midway.
 
 use std::time::Duration;
 
@@ -21,7 +21,6 @@ on_every_era_and_e!(
     a_commit_that_the_server_refuses_is_recorded_as_failed,
 );
 
-/// Waits until so many sessions of the program wait for a lock.
 async fn until_waiting(db: &TestDatabase, sessions: i64) {
     for _ in 0..3_000 {
         let waiting: i64 = db

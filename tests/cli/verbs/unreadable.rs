@@ -12,9 +12,9 @@ use crate::support::database::TestDatabase;
 on_every_era_and_e!(
     a_work_row_that_cannot_be_read_is_refused_alone,
     a_dead_letter_that_cannot_be_read_is_refused_alone,
-    an_operation_of_many_goes_on_after_one_that_cannot_be_read,
-    what_may_run_from_a_dead_letter_that_cannot_be_read_is_not_let_run,
-    a_row_of_a_far_time_is_changed_as_any_other,
+    a_bulk_operation_continues_past_an_unreadable_row,
+    a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released,
+    a_row_with_an_extreme_timestamp_is_changed_normally,
 );
 
 /// Makes a value NULL that every schema has.
@@ -88,7 +88,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
     assert!(park.stdout.contains("could not be read"), "{}", park.stdout);
 }
 
-async fn an_operation_of_many_goes_on_after_one_that_cannot_be_read(db: TestDatabase) {
+async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
     let mut letters = Vec::new();
     for _ in 0..5 {
         letters.push(db.insert(DeadLetter::inbox()).await);
@@ -101,7 +101,7 @@ async fn an_operation_of_many_goes_on_after_one_that_cannot_be_read(db: TestData
     assert_eq!(code, "unreadable");
 }
 
-async fn what_may_run_from_a_dead_letter_that_cannot_be_read_is_not_let_run(db: TestDatabase) {
+async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(db: TestDatabase) {
     let source = Uuid::now_v7();
     let odd = db.insert(DeadLetter::outbox().source(source).at("-2h")).await;
     let readable = db.insert(DeadLetter::outbox().source(source).at("-1h").status(2)).await;
@@ -115,7 +115,7 @@ async fn what_may_run_from_a_dead_letter_that_cannot_be_read_is_not_let_run(db: 
     assert!(held["warnings"].to_string().contains(&text(odd)), "{held}");
 }
 
-async fn a_row_of_a_far_time_is_changed_as_any_other(db: TestDatabase) {
+async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
     for at in ["294276-12-31T23:59:59.999999Z", "-infinity", "infinity"] {
         for table in WorkTable::ALL {
             let row = table.row().stream(Uuid::now_v7()).column(created_at(table), at);

@@ -10,7 +10,7 @@ use crate::support::row::Row;
 on_every_era_and_e!(
     an_id_in_two_tables_is_taken_back_in_its_own,
     the_way_back_names_the_service,
-    a_url_that_was_given_is_given_again_but_for_its_password,
+    the_undo_command_repeats_the_url_without_its_password,
 );
 
 async fn an_id_in_two_tables_is_taken_back_in_its_own(db: TestDatabase) {
@@ -44,7 +44,7 @@ async fn the_way_back_names_the_service(db: TestDatabase) {
     assert_eq!((back[0], &back[2..]), ("undo", &["--schema", "orders_svc"][..]));
 }
 
-async fn a_url_that_was_given_is_given_again_but_for_its_password(db: TestDatabase) {
+async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     change(&db, 0, &["park", &id]);
     for (url, told) in [(db.url(), db.url()), (db.tcp_url(), "..".to_owned())] {

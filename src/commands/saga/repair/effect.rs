@@ -1,20 +1,18 @@
-//! The effect of a repair: a statement in a transaction with its record, or a command that gets the repair's key.
+//! The effect of a repair: either a statement that commits together with its record, or a command that receives the
+//! repair's key.
 
-use crate::commands::saga::process::{self, How};
+use crate::commands::saga::process::{self, Termination};
 use crate::context::Context;
 use crate::domain::saga::call::{Call, Callee, REPAIR_KEY, VERSION, arguments};
 use crate::domain::saga::repair::Effect;
 use crate::error::{ExitStatus, Result};
 use crate::store::Request;
-use crate::store::record::repairs::{Begin, Refusal};
+use crate::store::record::repairs::{Refusal, RepairAttempt};
 
-/// Makes it; a refusal says that nothing was done.
-///
-/// # Errors
-/// Where the database cannot be reached any more.
+/// Runs the effect. A refusal means that nothing was done, an error that the database is unreachable.
 pub async fn make(
     context: &mut Context<'_>,
-    begin: Begin<'_>,
+    begin: RepairAttempt<'_>,
     call: &Call,
     request: &Request,
 ) -> Result<Result<Effect, Refusal>> {
@@ -25,7 +23,7 @@ pub async fn make(
         Err(error) => {
             return match error.status() {
                 ExitStatus::Unavailable => Err(error),
-                // What the statement itself says to the saga; all else is in the way of any repair.
+                // Only the statement's own failure is specific to this saga. Other errors would block any repair.
                 ExitStatus::Failed if sql => Ok(Ok(Effect::Failed(error.with_causes()))),
                 ExitStatus::Conflict => Ok(Err(Refusal::new("moved", error.with_causes()))),
                 _ => Ok(Err(Refusal::new("not-possible", error.with_causes()))),
@@ -42,10 +40,10 @@ pub async fn make(
     };
     let ended = process::run(&command, call.timeout, &context.env).await;
     let why = ended.why().unwrap_or_default();
-    Ok(match ended.how {
-        How::NotBegun => Err(Refusal::new("not-possible", why)),
-        How::Well => Ok(Effect::Made),
-        How::Badly => Ok(Effect::Failed(why)),
-        How::CutOff => Ok(Effect::Unknown(why)),
+    Ok(match ended.termination {
+        Termination::NotStarted => Err(Refusal::new("not-possible", why)),
+        Termination::Succeeded => Ok(Effect::Made),
+        Termination::Failed => Ok(Effect::Failed(why)),
+        Termination::Killed => Ok(Effect::Unknown(why)),
     })
 }

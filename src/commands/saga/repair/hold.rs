@@ -1,17 +1,17 @@
-//! What is pending of a saga is held before the saga is compensated: else it would go on doing what is being undone.
+//! Holds a saga's pending messages before it is compensated, so that they do not redo what is being undone.
 //!
-//! Rows are promoted to held dead letters, so that they block nothing that the compensation sends, and parked where the service
-//! keeps no dead letters. Projections only follow, and are left alone.
+//! Rows are promoted to held dead letters, so that they do not block what the compensation sends. If the service has no
+//! dead letters, they are parked. Projections only follow events, and are left alone.
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::changes::verbs::disposition::Author;
+use crate::changes::verbs::hold::holding;
+use crate::changes::verbs::park::parking;
+use crate::changes::verbs::promote::promoting;
+use crate::changes::verbs::undo::undoing;
 use crate::changes::{Verb, as_part};
-use crate::commands::dlq::disposition::Author;
-use crate::commands::dlq::hold::holding;
-use crate::commands::park::parking;
-use crate::commands::promote::promoting;
-use crate::commands::undo::undoing;
 use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -22,30 +22,26 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::store::record::repairs::{self, Refusal};
 use crate::store::service::sagas::messages;
-use crate::store::service::streams::What;
+use crate::store::service::streams::EntryContent;
 use crate::store::service::writes::promotion;
 use crate::store::{Decoded, ReadTx, Request};
 
-/// What is pending of a saga.
+/// The pending messages of a saga.
 #[derive(Clone, Debug, Default)]
 pub struct Pending {
     rows: Vec<Uuid>,
     letters: Vec<Uuid>,
-    /// The build of the service, for the dead letters; `None`: it keeps none.
+    /// The service's build, to put on the dead letters. `None` if the service has no dead letters.
     generation: Option<String>,
 }
 
 impl Pending {
-    /// How many messages that are.
     pub fn count(&self) -> usize {
         self.rows.len() + self.letters.len()
     }
 }
 
-/// Looks for what is pending of a saga, or says why it cannot be held.
-///
-/// # Errors
-/// What the database runs into.
+/// Finds a saga's pending messages, or says why they cannot be held.
 pub async fn look(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
@@ -69,14 +65,14 @@ pub async fn look(
     let mut pending = Pending::default();
     for entry in found.entries {
         match entry.what {
-            Some(Decoded::Read(What::Row(facts))) if goes_on(&facts.row) => {
+            Some(Decoded::Read(EntryContent::Row(facts))) if goes_on(&facts.row) => {
                 if facts.row.leased(now) {
                     let why = format!("message {} is being worked on", entry.message_id);
                     return refused("leased", why);
                 }
                 pending.rows.push(entry.message_id);
             }
-            Some(Decoded::Read(What::DeadLetter(letter))) if comes_back(&letter, recovery) => {
+            Some(Decoded::Read(EntryContent::DeadLetter(letter))) if comes_back(&letter, recovery) => {
                 pending.letters.push(letter.dead_letter_id);
             }
             Some(Decoded::Unreadable(odd)) => return refused("messages-unknown", odd.to_string()),
@@ -90,7 +86,7 @@ pub async fn look(
     Ok(Ok(pending))
 }
 
-/// Whether a row does something of the saga by itself, now or later.
+/// Whether the row will advance the saga by itself, now or later.
 fn goes_on(row: &WorkRow) -> bool {
     row.table != WorkTable::Perspective && row.processed_at.is_none() && !row.parked() && !row.state_missing
 }
@@ -105,10 +101,7 @@ fn comes_back(letter: &DeadLetter, recovery: RecoveryRules) -> bool {
 #[derive(Clone, Debug, Default)]
 pub struct Held(Vec<(Uuid, Action, Vec<Uuid>)>);
 
-/// What an earlier try of a repair holds.
-///
-/// # Errors
-/// What the database runs into.
+/// The messages that an earlier attempt still holds.
 pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<Held> {
     let held = context.store.read(async |tx| repairs::held_by(tx, operation).await).await?;
     let action = |name: &str| Action::ALL.iter().copied().find(|action| action.name() == name);
@@ -118,12 +111,11 @@ pub async fn held_by(context: &mut Context<'_>, operation: Uuid) -> Result<Held>
 }
 
 impl Held {
-    /// The operations, for the record.
     pub fn operations(&self) -> Vec<Uuid> {
         self.0.iter().map(|(operation, ..)| *operation).collect()
     }
 
-    /// Puts everything back where it was; what cannot be is warned of, with the command that does it.
+    /// Puts all messages back. If that fails, it warns and names the command to do so.
     pub async fn release(self, context: &mut Context<'_>, whole: &Request) {
         for (operation, action, ids) in self.0 {
             let parameters = json!({
@@ -145,10 +137,7 @@ impl Held {
     }
 }
 
-/// Holds what is pending. `held` has what is, also where not all of it can be.
-///
-/// # Errors
-/// Where the database cannot be reached any more.
+/// Holds the pending messages. Even after a partial failure, `held` lists those that were held.
 pub async fn hold(
     context: &mut Context<'_>,
     pending: &Pending,
@@ -157,7 +146,7 @@ pub async fn hold(
 ) -> Result<Option<Refusal>> {
     let author = || Author::with_text(context, format!("{}: {}", whole.action.name(), whole.reason));
     let (rows_author, letters_author) = (author()?, author()?);
-    // A row that is parked may be deleted by the service; what it was stays in the record.
+    // The service may delete a parked row, but the record keeps a copy.
     let (kept, parked): (Value, Value) =
         (json!({"generation": pending.generation}), json!({"overrides": ["--accept-deletion"]}));
     let rows = match &pending.generation {

@@ -1,19 +1,19 @@
-//! The repair of one saga: held messages, proof, a record before the effect, the effect, proof again, the record of it all.
+//! Repairs one saga: hold its messages, probe, record the intent, run the effect, probe again, record the result.
 //!
-//! One session at a time repairs a saga. What a former try left is gone on with by what is known of it: the effect of a command
-//! is never repeated unless a person says so, and only the participants can say that it is done.
+//! Only one session at a time repairs a saga, and it resumes whatever an earlier attempt left. A command's effect is
+//! never repeated unless a person asks for it, and only the participants can confirm that it is done.
 
 mod effect;
 pub mod hold;
+mod record;
 mod task;
-mod told;
 
 use uuid::Uuid;
 
 use self::hold::{Held, Pending};
+use self::record::outcome;
+pub use self::record::{not_one, request, status};
 pub use self::task::{By, Task};
-use self::told::outcome;
-pub use self::told::{not_one, request, status};
 use super::ask::Questions;
 use crate::changes;
 use crate::context::Context;
@@ -21,13 +21,14 @@ use crate::domain::change::Outcome;
 use crate::domain::printed::command;
 use crate::domain::saga::Standing;
 use crate::domain::saga::repair::{
-    Effect, Key, Known, Next, Proposal, Repair, Result as Judged, State, Told, is_late, judge,
+    Effect, Key, Next, ParticipantAnswer, Proposal, RecordedRepair, Repair, Result as Judged, State, is_late,
+    judge,
 };
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::store::postgres::named_lock::Attempt;
-use crate::store::record::repairs::{self, Begin, Refusal};
+use crate::store::record::repairs::{self, Refusal, RepairAttempt};
 use crate::store::record::{approvals, bulk};
 use crate::store::service::sagas;
 use crate::store::{Request, Unfinished};
@@ -35,47 +36,40 @@ use crate::store::{Request, Unfinished};
 /// The invariant of a saga that is past its deadline.
 pub const PAST_DEADLINE: &str = "past-deadline";
 
-/// What became of a repair.
 pub struct Repaired {
-    /// The operation.
     pub operation_id: Uuid,
-    /// How far it is; `None` where it was not begun.
+    /// `None` if the repair was not started.
     pub state: Option<State>,
-    /// As it is recorded.
     pub outcome: Outcome,
 }
 
-/// What is known when a try is over.
+/// What is known at the end of an attempt.
 #[derive(Default)]
-struct Over {
+struct AttemptResult {
     judged: Option<Judged>,
     refusal: Option<Refusal>,
-    /// The operation that tried it last, where one did.
+    /// The operation of the latest attempt, if any.
     tried: Option<Uuid>,
-    before: Vec<Told>,
-    after: Vec<Told>,
-    /// The saga's version afterwards: a command may take long, and others write to the saga meanwhile.
+    before: Vec<ParticipantAnswer>,
+    after: Vec<ParticipantAnswer>,
+    /// The saga's version afterwards. A command may be slow, and others may write to the saga in the meantime.
     version: Option<String>,
     held: Vec<Uuid>,
 }
 
-impl Over {
+impl AttemptResult {
     fn refused(refusal: Refusal) -> Self {
         Self { refusal: Some(refusal), ..Self::default() }
     }
 
-    /// How far the repair is; `None` where it was not begun.
+    /// `None` if the repair was not started.
     fn state(&self) -> Option<State> {
         let refused = self.refusal.as_ref().and(self.tried).map(|_| State::Refused);
         self.judged.as_ref().map(|judged| judged.state).or(refused)
     }
 }
 
-/// Repairs a saga, and records what came of it.
-///
-/// # Errors
-/// Schema (7) without the table of repairs; where the database cannot be reached any more. What was begun is gone on with by
-/// the next try.
+/// Repairs a saga and records the result. If the connection is lost, the next attempt resumes the repair.
 pub async fn run(
     context: &mut Context<'_>,
     task: &Task<'_>,
@@ -86,26 +80,31 @@ pub async fn run(
     let request = request(context, task, &key, why)?;
     let lock = lock(context, &key).await?;
     context.store.begin_operation(&request).await?;
-    let over = match &lock {
+    let attempted = match &lock {
         Attempt::Held(_) => {
-            match attempt(context, task, Try { key: &key, request: &request, planned: None }, questions).await
+            match attempt(
+                context,
+                task,
+                AttemptContext { key: &key, request: &request, planned: None },
+                questions,
+            )
+            .await
             {
                 Err(error) if error.status() != ExitStatus::Unavailable => {
-                    Over::refused(Refusal::new("failed", error.with_causes()))
+                    AttemptResult::refused(Refusal::new("failed", error.with_causes()))
                 }
-                over => over?,
+                attempted => attempted?,
             }
         }
-        Attempt::Taken(_) => Over::refused(Refusal::new("locked", LOCKED)),
+        Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
     };
-    end(context, task, &key, &request, false, &over).await
+    end(context, task, &key, &request, false, &attempted).await
 }
 
-/// Does a repair that was planned, and approved by a second person.
+/// Carries out a repair that a second person has approved.
 ///
-/// # Errors
-/// Conflict (6) where something stands against it: nothing was changed, and the approval holds on; declined (5) without one;
-/// as [`run`].
+/// A refusal is a conflict (6): nothing has changed, and the approval stays valid. Without an approval it is declined
+/// (5).
 pub async fn run_planned(
     context: &mut Context<'_>,
     task: &Task<'_>,
@@ -115,17 +114,18 @@ pub async fn run_planned(
     let key = key(context, task).await?;
     let lock = lock(context, &key).await?;
     let by = changes::bulk::by(request);
-    let over = match &lock {
+    let attempted = match &lock {
         Attempt::Held(_) => {
-            attempt(context, task, Try { key: &key, request, planned: Some(&by) }, questions).await?
+            attempt(context, task, AttemptContext { key: &key, request, planned: Some(&by) }, questions)
+                .await?
         }
-        Attempt::Taken(_) => Over::refused(Refusal::new("locked", LOCKED)),
+        Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
     };
-    match &over.refusal {
-        Some(refusal) if over.tried.is_none() => {
+    match &attempted.refusal {
+        Some(refusal) if attempted.tried.is_none() => {
             Err(Error::conflict(format!("nothing was changed: {}", refusal.why)))
         }
-        _ => end(context, task, &key, request, true, &over).await,
+        _ => end(context, task, &key, request, true, &attempted).await,
     }
 }
 
@@ -139,7 +139,8 @@ async fn key(context: &mut Context<'_>, task: &Task<'_>) -> Result<Key> {
     Ok(task.key(service.await?))
 }
 
-/// Held to the end: who else comes meanwhile leaves the saga alone, and who comes later knows that this one is gone.
+/// Locks the saga for the whole repair. Other sessions keep off, and whoever gets the lock next knows that this one has
+/// ended.
 async fn lock(context: &mut Context<'_>, key: &Key) -> Result<Attempt> {
     let name = format!("repair {} {} {}", key.service, key.saga, key.saga_id);
     context.store.try_lock(&[name]).await
@@ -151,33 +152,32 @@ async fn end(
     key: &Key,
     request: &Request,
     planned: bool,
-    over: &Over,
+    attempted: &AttemptResult,
 ) -> Result<Repaired> {
-    let outcome = outcome(task, key, over);
-    let result = over.judged.as_ref().zip(over.tried);
+    let outcome = outcome(task, key, attempted);
+    let result = attempted.judged.as_ref().zip(attempted.tried);
     let by = changes::bulk::by(request);
     context.store.end_repair(request, key.id(), result, &outcome, (&by, planned)).await?;
     context.store.progress().under_way(None);
-    Ok(Repaired { operation_id: request.operation_id, state: over.state(), outcome })
+    Ok(Repaired { operation_id: request.operation_id, state: attempted.state(), outcome })
 }
 
-/// By what a repair is tried.
 #[derive(Clone, Copy)]
-struct Try<'t> {
+struct AttemptContext<'t> {
     key: &'t Key,
     request: &'t Request,
-    /// Who does it, where it was planned.
-    planned: Option<&'t bulk::By>,
+    /// Who applies the repair, if it was planned.
+    planned: Option<&'t bulk::Attribution>,
 }
 
 async fn attempt(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    this: Try<'_>,
+    this: AttemptContext<'_>,
     questions: &mut Questions,
-) -> Result<Over> {
+) -> Result<AttemptResult> {
     context.store.progress().under_way(Some(Unfinished::Repair));
-    let Try { key, request, planned } = this;
+    let AttemptContext { key, request, planned } = this;
     let ids = [key.saga_id.clone()];
     let (mut known, takes_two) = context
         .store
@@ -187,15 +187,15 @@ async fn attempt(
             Ok((repairs::of_sagas(tx, &key.saga, Some(&ids)).await?, takes_two))
         })
         .await?;
-    // Before anything is done: our schema would refuse the record of an effect that is there already.
+    // Check this first. Otherwise our schema would refuse to record an effect that has already happened.
     if takes_two && planned.is_none() {
         let why = format!("the policy wants a second person for {}", request.action.name());
-        return Ok(Over::refused(Refusal::new("awaiting-approval", why)));
+        return Ok(AttemptResult::refused(Refusal::new("awaiting-approval", why)));
     }
     let mut held = Held::default();
-    // Whoever began it is gone, for the lock is free; what it holds is taken over.
+    // We got the lock, so the session that began an interrupted repair is gone. Take over the messages that it held.
     let mut cut_off = false;
-    if let Some(at) = known.iter().position(Known::is_cut_off) {
+    if let Some(at) = known.iter().position(RecordedRepair::is_cut_off) {
         held = still_held(context, task, &known[at]).await?;
         if known[at].key == key.id() {
             cut_off = true;
@@ -204,32 +204,33 @@ async fn attempt(
             let_go(context, request, cut_off, CUT_OFF, std::mem::take(&mut held)).await?;
         }
     }
-    let mut over = match task.before(&known, key.id()) {
-        Err(refusal) => Over::refused(refusal),
+    let mut attempted = match task.before(&known, key.id()) {
+        Err(refusal) => AttemptResult::refused(refusal),
         Ok(Some(begun)) if begun.next() != Next::Make && !task.again() => {
             return confirm(context, task, begun, questions).await;
         }
         Ok(begun) => make(context, task, this, begun, &mut held, questions).await?,
     };
-    match &mut over.refusal {
-        Some(refusal) if over.tried.is_some() || cut_off => {
-            if over.tried.is_none() {
+    match &mut attempted.refusal {
+        Some(refusal) if attempted.tried.is_some() || cut_off => {
+            if attempted.tried.is_none() {
                 refusal.why = format!("{CUT_OFF}, and is not made now: {}", refusal.why);
             }
             let before = known.iter().find(|one| one.key == key.id());
-            let left = before.map_or(State::Refused, Known::left);
+            let left = before.map_or(State::Refused, RecordedRepair::left);
             let_go(context, request, (key.id(), left), &refusal.why, held).await?;
         }
-        _ => over.held = held.operations(),
+        _ => attempted.held = held.operations(),
     }
-    Ok(over)
+    Ok(attempted)
 }
 
 const CUT_OFF: &str = "it was cut off before its effect";
 
-/// What a repair holds that was cut off before its effect. Of a saga that is closed by now it stays held: put back, it would do
-/// what nobody waits for any more.
-async fn still_held(context: &mut Context<'_>, task: &Task<'_>, cut_off: &Known) -> Result<Held> {
+/// The held messages to take over from a repair that was interrupted before its effect.
+///
+/// If the saga is no longer running they stay held, because they would do work that nobody expects any more.
+async fn still_held(context: &mut Context<'_>, task: &Task<'_>, cut_off: &RecordedRepair) -> Result<Held> {
     let held = hold::held_by(context, cut_off.operation_id).await?;
     let standing = task.definition.standing(task.saga);
     if standing == Standing::Running {
@@ -245,7 +246,7 @@ async fn still_held(context: &mut Context<'_>, task: &Task<'_>, cut_off: &Known)
     Ok(Held::default())
 }
 
-/// Ends a try that did nothing, once what it held is back. `left`: how far the repair is without it.
+/// Abandons an attempt that had no effect: releases its messages, then resets the repair to the state `left`.
 async fn let_go(
     context: &mut Context<'_>,
     request: &Request,
@@ -257,110 +258,119 @@ async fn let_go(
     context.store.let_go_of_repair(request, key, left, why).await
 }
 
-/// Asks whether a repair that was begun before is done. It is not repeated.
+/// Checks whether an earlier attempt succeeded, without repeating it.
 async fn confirm(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    begun: &Known,
+    begun: &RecordedRepair,
     questions: &mut Questions,
-) -> Result<Over> {
+) -> Result<AttemptResult> {
     let why = || begun.why.clone().unwrap_or_else(|| "nobody knows how far its last try came".to_owned());
     let effect = match begun.state {
         State::Made => Effect::Made,
         State::CompensationFailed | State::Failed => Effect::Failed(why()),
         _ => Effect::Unknown(why()),
     };
-    let over = look(context, task, &effect, begun.started_at, questions).await?;
-    Ok(Over { tried: Some(begun.operation_id), ..over })
+    let attempted = look(context, task, &effect, begun.started_at, questions).await?;
+    Ok(AttemptResult { tried: Some(begun.operation_id), ..attempted })
 }
 
-/// Begins the repair, holds what is pending, asks again, and makes it. What is refused is for the caller to let go.
+/// Starts the repair, holds pending messages, probes again, and runs the effect. After a refusal the caller must clean
+/// up.
 async fn make(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    Try { key, request, planned }: Try<'_>,
-    begun: Option<&Known>,
+    AttemptContext { key, request, planned }: AttemptContext<'_>,
+    begun: Option<&RecordedRepair>,
     held: &mut Held,
     questions: &mut Questions,
-) -> Result<Over> {
+) -> Result<AttemptResult> {
     let call = match task.call() {
         Ok(call) => call,
-        Err(refusal) => return Ok(Over::refused(refusal)),
+        Err(refusal) => return Ok(AttemptResult::refused(refusal)),
     };
-    let mut over =
-        Over { before: questions.ask_all(context, task.definition, &key.saga_id).await?, ..Over::default() };
-    let begin = Begin { key, saga: task.saga, definition: task.definition, before: begun, planned };
-    if task.proposal(&over.before) == Some(Proposal::NotUndone) {
-        return record_not_undone(context, task, begin, request, over.before).await;
+    let mut attempted = AttemptResult {
+        before: questions.ask_all(context, task.definition, &key.saga_id).await?,
+        ..AttemptResult::default()
+    };
+    let begin = RepairAttempt { key, saga: task.saga, definition: task.definition, before: begun, planned };
+    if task.proposal(&attempted.before) == Some(Proposal::NotUndone) {
+        return record_not_undone(context, task, begin, request, attempted.before).await;
     }
     let mut pending = Pending::default();
-    over.refusal = task.objection(&over.before);
-    if over.refusal.is_none() && task.repair == Repair::Compensate {
+    attempted.refusal = task.objection(&attempted.before);
+    if attempted.refusal.is_none() && task.repair == Repair::Compensate {
         match context.store.read(async |tx| hold::look(tx, task.definition, task.saga).await).await? {
             Ok(found) => pending = found,
-            Err(refusal) => over.refusal = Some(refusal),
+            Err(refusal) => attempted.refusal = Some(refusal),
         }
     }
-    if over.refusal.is_some() {
-        return Ok(over);
+    if attempted.refusal.is_some() {
+        return Ok(attempted);
     }
-    // Before anything is held, so that the next try finds what a crash leaves.
-    over.refusal = match context.store.start_repair(request, begin).await {
+    // Record the start before holding anything, so that the next attempt finds what a crash leaves behind.
+    attempted.refusal = match context.store.start_repair(request, begin).await {
         Err(error) if !matches!(error.status(), ExitStatus::Unavailable | ExitStatus::Declined) => {
             Some(Refusal::new("not-possible", error.with_causes()))
         }
         started => started?,
     };
-    if over.refusal.is_some() {
-        return Ok(over);
+    if attempted.refusal.is_some() {
+        return Ok(attempted);
     }
-    over.tried = Some(request.operation_id);
+    attempted.tried = Some(request.operation_id);
     let started_at = context.store.server_now().unwrap_or_else(|| context.now());
     if task.repair == Repair::Compensate {
-        over.refusal = hold::hold(context, &pending, held, request).await?;
-        if over.refusal.is_none() {
-            // What was on its way when it was asked first has arrived by now, or is held.
-            over.before = questions.ask_all(context, task.definition, &key.saga_id).await?;
-            over.refusal = task.objection(&over.before);
+        attempted.refusal = hold::hold(context, &pending, held, request).await?;
+        if attempted.refusal.is_none() {
+            // Messages that were in flight during the first probe have arrived by now, or are held.
+            attempted.before = questions.ask_all(context, task.definition, &key.saga_id).await?;
+            attempted.refusal = task.objection(&attempted.before);
         }
-        if over.refusal.is_some() {
-            return Ok(over);
+        if attempted.refusal.is_some() {
+            return Ok(attempted);
         }
     }
     match effect::make(context, begin, call, request).await? {
         Ok(effect) => {
             let after = look(context, task, &effect, started_at, questions).await?;
-            Ok(Over { tried: over.tried, before: over.before, ..after })
+            Ok(AttemptResult { tried: attempted.tried, before: attempted.before, ..after })
         }
-        Err(refusal) => Ok(Over { refusal: Some(refusal), ..over }),
+        Err(refusal) => Ok(AttemptResult { refusal: Some(refusal), ..attempted }),
     }
 }
 
-/// Records that the service's own compensation did not come to its end. No other is made, for it could undo twice.
+/// Records that the service's own compensation did not finish. We run no second one, because it could undo things
+/// twice.
 async fn record_not_undone(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    begin: Begin<'_>,
+    begin: RepairAttempt<'_>,
     request: &Request,
-    before: Vec<Told>,
-) -> Result<Over> {
+    before: Vec<ParticipantAnswer>,
+) -> Result<AttemptResult> {
     if let Some(refusal) = context.store.start_repair(request, begin).await? {
-        return Ok(Over { refusal: Some(refusal), before, ..Over::default() });
+        return Ok(AttemptResult { refusal: Some(refusal), before, ..AttemptResult::default() });
     }
     let why = "the service's own compensation did not come to its end in time".to_owned();
     let standing = task.definition.standing(task.saga);
     let judged = judge(task.repair, &Effect::Failed(why), Some(standing), &before, true);
-    Ok(Over { judged: Some(judged), tried: Some(request.operation_id), before, ..Over::default() })
+    Ok(AttemptResult {
+        judged: Some(judged),
+        tried: Some(request.operation_id),
+        before,
+        ..AttemptResult::default()
+    })
 }
 
-/// What the participants and the saga itself say of a repair.
+/// Judges a repair by the participants' answers and the saga's current state.
 async fn look(
     context: &mut Context<'_>,
     task: &Task<'_>,
     effect: &Effect,
     started_at: Instant,
     questions: &mut Questions,
-) -> Result<Over> {
+) -> Result<AttemptResult> {
     let told = questions.ask_all(context, task.definition, &task.saga.saga_id).await?;
     let ids = [task.saga.saga_id.clone()];
     let found = context.store.read(async |tx| sagas::find(tx, task.definition, &ids).await).await;
@@ -371,11 +381,11 @@ async fn look(
     };
     let (standing, version) = match found.as_deref() {
         Some([saga, ..]) => (Some(task.definition.standing(saga)), saga.version.clone()),
-        // One that is gone is at its end.
+        // A saga that no longer exists has ended.
         Some([]) => (Some(Standing::Ended), None),
         None => (None, None),
     };
     let late = is_late(started_at, task.definition.settle, now);
     let judged = judge(task.repair, effect, standing, &told, late);
-    Ok(Over { judged: Some(judged), after: told, version, ..Over::default() })
+    Ok(AttemptResult { judged: Some(judged), after: told, version, ..AttemptResult::default() })
 }

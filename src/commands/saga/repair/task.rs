@@ -1,49 +1,44 @@
-//! A saga that is to be repaired, and what stands against it: by what was done before, and by what the participants say.
+//! A repair to make, and the reasons to refuse it: earlier repairs and the participants' answers.
 
 use uuid::Uuid;
 
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::saga::call::{Answer, Call};
-use crate::domain::saga::repair::{Key, Known, NOTHING_LEFT, Next, Proposal, Repair, State, Told, unproved};
+use crate::domain::saga::repair::{
+    Key, NOTHING_LEFT, Next, ParticipantAnswer, Proposal, RecordedRepair, Repair, State, unproved,
+};
 use crate::domain::saga::{Definition, Saga, Standing};
 use crate::store::record::repairs::Refusal;
 
-/// What lets a person try once more.
 const AGAIN: &str = "--again";
 
-/// A saga that is to be repaired.
+/// A repair of one saga.
 pub struct Task<'t> {
-    /// Its kind.
     pub definition: &'t Definition,
-    /// The saga, as it was looked at.
+    /// The saga as it was read before the repair.
     pub saga: &'t Saga,
-    /// The invariant that is to hold again.
+    /// The invariant that the repair should restore.
     pub invariant: &'t str,
-    /// What is to be done.
     pub repair: Repair,
-    /// Who decides.
     pub by: By,
 }
 
 /// Who decides that a saga is repaired.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum By {
-    /// A job, by a policy.
+    /// A job that follows a policy.
     Job {
-        /// The policy.
         policy: RepairPolicy,
         /// Whether the saga is past its deadline and the settle time.
         overdue: bool,
     },
-    /// A person.
     Person {
-        /// Also what was tried before.
+        /// Whether to repeat a repair that was tried before.
         again: bool,
     },
 }
 
 impl Task<'_> {
-    /// What it is known by.
     pub fn key(&self, service: String) -> Key {
         Key {
             service,
@@ -54,7 +49,7 @@ impl Task<'_> {
         }
     }
 
-    /// What makes the repair.
+    /// The configured statement or command for this repair.
     pub fn call(&self) -> Result<&Call, Refusal> {
         let call = match self.repair {
             Repair::Compensate => &self.definition.compensate,
@@ -70,14 +65,14 @@ impl Task<'_> {
         self.by == By::Person { again: true }
     }
 
-    /// What the policy makes of these answers, where it is a policy that decides.
-    pub(super) fn proposal(&self, told: &[Told]) -> Option<Proposal> {
+    /// What the policy proposes given these answers. `None` if a person decides.
+    pub(super) fn proposal(&self, told: &[ParticipantAnswer]) -> Option<Proposal> {
         let By::Job { policy, overdue } = self.by else { return None };
         Some(self.definition.propose(policy, self.definition.standing(self.saga), overdue, told))
     }
 
-    /// What stands against the repair by what the participants say.
-    pub fn objection(&self, told: &[Told]) -> Option<Refusal> {
+    /// Checks the participants' answers for a reason to refuse the repair.
+    pub fn objection(&self, told: &[ParticipantAnswer]) -> Option<Refusal> {
         let standing = self.definition.standing(self.saga);
         if let Some(proposal) = self.proposal(told) {
             return match proposal {
@@ -117,11 +112,16 @@ impl Task<'_> {
         }
     }
 
-    /// What stands against it by what was done before, and the repair itself where it was begun.
-    pub fn before<'k>(&self, known: &'k [Known], key: Uuid) -> Result<Option<&'k Known>, Refusal> {
+    /// Checks earlier repairs for a reason to refuse this one. Returns its own record if it was started before.
+    pub fn before<'k>(
+        &self,
+        known: &'k [RecordedRepair],
+        key: Uuid,
+    ) -> Result<Option<&'k RecordedRepair>, Refusal> {
         let refused = |code, why: String| Err(Refusal::new(code, why));
-        let (own, others): (Vec<&Known>, Vec<&Known>) = known.iter().partition(|one| one.key == key);
-        // One that was cut off is let go by who has the lock.
+        let (own, others): (Vec<&RecordedRepair>, Vec<&RecordedRepair>) =
+            known.iter().partition(|one| one.key == key);
+        // An interrupted repair is no obstacle, because the holder of the lock abandons it.
         if let Some(other) = others.iter().find(|other| other.state.is_open() && !other.is_cut_off()) {
             let (repair, invariant, state) = (other.repair, &other.invariant, other.state.name());
             return refused(
@@ -129,7 +129,7 @@ impl Task<'_> {
                 format!("another repair of it is open: {repair} for {invariant}, {state}"),
             );
         }
-        let same = |other: &&&Known| other.repair == self.repair && other.state == State::Done;
+        let same = |other: &&&RecordedRepair| other.repair == self.repair && other.state == State::Done;
         if let Some(other) = others.iter().find(same).filter(|_| !self.again()) {
             let (actor, invariant) = (&other.actor, &other.invariant);
             let why =

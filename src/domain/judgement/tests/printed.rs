@@ -1,5 +1,5 @@
-//! Errors as .NET, its clients and its brokers print them, and what a person on call would do about each. The labels are the
-//! rule writer's own.
+//! Errors as .NET, its clients and its brokers print them, with the verdict expected on call. The labels come from the
+//! author of the rules.
 
 use super::*;
 
@@ -82,7 +82,7 @@ const PRINTED: &[(Verdict, &[&str])] = &[
 ];
 
 #[test]
-fn an_error_as_it_is_printed_has_the_verdict_of_a_person_on_call() {
+fn printed_errors_get_the_expected_verdicts() {
     let wrong: Vec<String> = PRINTED
         .iter()
         .flat_map(|(verdict, texts)| texts.iter().map(move |text| (verdict, text)))

@@ -2,9 +2,11 @@ use super::super::call::{Call, Callee};
 use super::super::checkout;
 use super::*;
 
-fn told(answers: &[Answer]) -> Vec<Told> {
-    let told =
-        |(number, answer): (usize, &Answer)| Told { probe: format!("p{number}"), answer: answer.clone() };
+fn told(answers: &[Answer]) -> Vec<ParticipantAnswer> {
+    let told = |(number, answer): (usize, &Answer)| ParticipantAnswer {
+        probe: format!("p{number}"),
+        answer: answer.clone(),
+    };
     answers.iter().enumerate().map(told).collect()
 }
 
@@ -39,7 +41,7 @@ fn a_saga_is_completed_only_where_every_effect_is_proved_durable_and_unique() {
 }
 
 #[test]
-fn what_is_unknown_repairs_nothing_whatever_the_policy() {
+fn an_unknown_answer_never_leads_to_a_repair() {
     for policy in RepairPolicy::ALL {
         for standing in [Standing::Running, Standing::Compensating, Standing::Failed] {
             let answers = [THERE, silent(), GONE];
@@ -85,7 +87,7 @@ fn only_probes_and_the_end_of_the_saga_make_a_repair_done() {
         (Repair::Complete, Effect::Made, Standing::Succeeded, vec![THERE], false, Done),
         (Repair::Complete, Effect::Made, running, vec![THERE], false, Made),
         (Repair::Complete, failed(), running, vec![THERE], false, Failed),
-        // Somebody else brought it to the contrary end meanwhile.
+        // Meanwhile somebody else ended the saga the opposite way.
         (Repair::Compensate, Effect::Made, Standing::Succeeded, vec![GONE], true, CompensationFailed),
         (Repair::Complete, Effect::Made, end, vec![THERE], true, Failed),
     ] {
@@ -96,7 +98,7 @@ fn only_probes_and_the_end_of_the_saga_make_a_repair_done() {
 }
 
 #[test]
-fn a_saga_that_cannot_be_read_is_neither_at_its_end_nor_left_on_its_way() {
+fn an_unreadable_saga_counts_as_neither_finished_nor_running() {
     for late in [false, true] {
         let result = judge(Repair::Compensate, &Effect::Made, None, &told(&[GONE]), late);
         assert_eq!((result.state, result.remains.len()), (State::Made, 1));
@@ -112,7 +114,7 @@ fn a_failed_compensation_says_what_was_undone_and_what_remains() {
 }
 
 #[test]
-fn a_key_is_the_same_for_the_same_repair_alone() {
+fn a_repair_key_is_stable_and_unique() {
     let key = |saga: &str, id: &str, repair| {
         let (service, invariant) = ("orders".to_owned(), "paid".to_owned());
         Key { service, saga: saga.to_owned(), saga_id: id.to_owned(), invariant, repair }.id()

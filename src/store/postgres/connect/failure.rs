@@ -14,8 +14,8 @@ use crate::domain::printed::quote;
 use crate::error::{Error, ExitStatus};
 use crate::settings::{ConnectTarget, Host, Origin, Server, Sourced, SslMode, WantedServer};
 
-/// Whether another server would refuse the same: the login, or what the settings ask for. One that is starting or shutting
-/// down would not.
+/// Whether other servers would fail in the same way, because the login or the settings are at fault. This is not the
+/// case for a server that is starting or shutting down.
 pub(super) fn is_final(cause: &SqlxError) -> bool {
     match cause {
         SqlxError::Database(error) => error.code().as_deref() != Some("57P03"),
@@ -25,7 +25,7 @@ pub(super) fn is_final(cause: &SqlxError) -> bool {
     }
 }
 
-/// That a server does not answer in time.
+/// The server did not answer in time.
 pub(super) fn silent(target: &ConnectTarget, limit: Duration) -> Error {
     let limit = humantime::format_duration(limit);
     unavailable(target, &format!("no answer within {limit}"))
@@ -33,14 +33,13 @@ pub(super) fn silent(target: &ConnectTarget, limit: Duration) -> Error {
         .hint("give a slow server more time with --connect-timeout")
 }
 
-/// That a name leads nowhere.
 pub(super) fn unknown_host(target: &ConnectTarget, cause: std::io::Error) -> Error {
     unavailable(target, "the host's name is not known")
         .because(cause)
         .hint(format!("check the host, which came from {}", target.server.host.origin))
 }
 
-/// That a server answered, and is not what `target_session_attrs` asks for.
+/// The server answered, but does not match `target_session_attrs`.
 pub(super) fn unwanted(target: &ConnectTarget, standing: &str, wanted: &Sourced<WantedServer>) -> Error {
     unavailable(
         target,
@@ -52,7 +51,7 @@ pub(super) fn unwanted(target: &ConnectTarget, standing: &str, wanted: &Sourced<
     ))
 }
 
-/// What went wrong with each server, in one error.
+/// Combines the failures of all servers into one error.
 pub(super) fn all(failures: Vec<Error>) -> Error {
     let mut failures = failures.into_iter();
     let Some(first) = failures.next() else { return Error::bug("no server was tried") };
@@ -60,7 +59,7 @@ pub(super) fn all(failures: Vec<Error>) -> Error {
     if others.is_empty() {
         return first;
     }
-    let told: Vec<_> = std::iter::once(&first).chain(&others).map(Error::with_causes).collect();
+    let messages: Vec<_> = std::iter::once(&first).chain(&others).map(Error::with_causes).collect();
     let hints = first.hints().iter().chain(others.iter().flat_map(Error::hints));
     let mut shown: Vec<&String> = Vec::new();
     for hint in hints {
@@ -68,7 +67,7 @@ pub(super) fn all(failures: Vec<Error>) -> Error {
             shown.push(hint);
         }
     }
-    let error = Error::new(ExitStatus::Unavailable, told.join("; "));
+    let error = Error::new(ExitStatus::Unavailable, messages.join("; "));
     shown.into_iter().fold(error, Error::hint)
 }
 
@@ -78,10 +77,10 @@ fn unavailable(target: &ConnectTarget, what: &str) -> Error {
 
 /// Exit code 8, a message that names the target, the server's or system's own words as cause, and a hint.
 pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
-    let told = match &cause {
+    let explained = match &cause {
         SqlxError::Database(error) => match error.try_downcast_ref::<PgDatabaseError>() {
             Some(error) => from_server(target, error.code(), error.message()),
-            None => told("the server refused the connection"),
+            None => explanation("the server refused the connection"),
         },
         SqlxError::Io(error) => from_system(target, error),
         SqlxError::Tls(error) => from_tls(target, &error.to_string()),
@@ -92,7 +91,7 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
             ))
             .hint("check that the password was copied as it is, or set another with ALTER ROLE");
         }
-        // Certificates and keys that turn out to be none.
+        // The certificate or key files are invalid.
         SqlxError::Configuration(_) => {
             return Error::config(format!(
                 "cannot connect to {target}: sslcert, sslkey or sslrootcert is not usable"
@@ -100,18 +99,18 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
             .because(cause)
             .hint("check that the files are in PEM format and that the key has no passphrase");
         }
-        SqlxError::Protocol(_) => told(
+        SqlxError::Protocol(_) => explanation(
             "the answer is not that of a PostgreSQL server, or of one that asks for a login \
                                         that is not supported",
         )
         .hint(
             "check the port; logins work by password (SCRAM, MD5, clear text), certificate, peer and trust",
         ),
-        _ => told("the connection failed"),
+        _ => explanation("the connection failed"),
     };
-    let error = unavailable(target, &told.what);
-    let error = told.hints.into_iter().fold(error, Error::hint);
-    // The inner error alone: the outer one repeats its text.
+    let error = unavailable(target, &explained.what);
+    let error = explained.hints.into_iter().fold(error, Error::hint);
+    // Keep only the inner error, because the outer one repeats its text.
     match cause {
         SqlxError::Database(cause) => error.because(anyhow::Error::msg(cause.message().to_owned())),
         SqlxError::Io(cause) => error.because(cause),
@@ -120,92 +119,104 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
     }
 }
 
-/// What is told: the end of the message, and hints.
+/// The end of the error message, and its hints.
 #[derive(Debug)]
-struct Told {
+struct Explanation {
     what: String,
     hints: Vec<String>,
 }
 
-impl Told {
+impl Explanation {
     fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hints.push(hint.into());
         self
     }
 }
 
-fn told(what: impl Into<String>) -> Told {
-    Told { what: what.into(), hints: Vec::new() }
+fn explanation(what: impl Into<String>) -> Explanation {
+    Explanation { what: what.into(), hints: Vec::new() }
 }
 
-fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Told {
+fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explanation {
     let user = &target.user;
     match sqlstate {
         "28P01" => wrong_password(target),
         // One code for a missing role, a wrong peer and pg_hba.conf; only the words (of an English server)
         // differ.
-        _ if message.contains("pg_hba.conf") => told("the server's pg_hba.conf does not admit this login")
-            .hint(match (target.effective_sslmode(), &target.server.host.value) {
-                (SslMode::Disable, Host::Tcp(_)) => {
-                    "try sslmode=require, or ask for an entry for this user, database and address"
-                }
-                _ => "ask for an entry for this user, database and address",
-            }),
-        "28000" if message.contains("client certificate") => told("the server demands a client certificate")
-            .hint("let sslcert and sslkey name the certificate and its private key"),
-        "28000" if message.contains("eer authentication") => {
-            told(format!("user {} does not belong to the operating system user who runs this", user.value))
-                .hint("run as that user, or connect by TCP with a password")
+        _ if message.contains("pg_hba.conf") => explanation(
+            "the server's pg_hba.conf does not admit this login",
+        )
+        .hint(match (target.effective_sslmode(), &target.server.host.value) {
+            (SslMode::Disable, Host::Tcp(_)) => {
+                "try sslmode=require, or ask for an entry for this user, database and address"
+            }
+            _ => "ask for an entry for this user, database and address",
+        }),
+        "28000" if message.contains("client certificate") => {
+            explanation("the server demands a client certificate")
+                .hint("let sslcert and sslkey name the certificate and its private key")
         }
-        "28000" => told(format!("the server does not let user {} log in", user.value))
+        "28000" if message.contains("eer authentication") => explanation(format!(
+            "user {} does not belong to the operating system user who runs this",
+            user.value
+        ))
+        .hint("run as that user, or connect by TCP with a password"),
+        "28000" => explanation(format!("the server does not let user {} log in", user.value))
             .hint(format!("check the user, which came from {}", user.origin)),
-        "3D000" => told(format!("database {} does not exist", target.database.value))
+        "3D000" => explanation(format!("database {} does not exist", target.database.value))
             .hint(format!("check the database, which came from {}", target.database.origin)),
-        "53300" => told("the server has no connection left")
+        "53300" => explanation("the server has no connection left")
             .hint("try again, close idle sessions, or connect through the pooler"),
         "57P03" if message.contains("shutting down") => {
-            told("the server is shutting down").hint("try again when it is back")
+            explanation("the server is shutting down").hint("try again when it is back")
         }
-        "57P03" => told("the server is starting up or recovering").hint("try again in a few seconds"),
-        "57P01" | "57P02" => told("the server ended the session").hint("try again when it is back"),
-        "42501" => told(format!("user {} may not connect to database {}", user.value, target.database.value))
-            .hint("ask for GRANT CONNECT ON DATABASE"),
-        "55000" => told("the database does not accept connections").hint("check that it is not a template"),
-        // What PgBouncer answers to everything that it does not like.
-        "08P01" if message.contains("no such database") => told("the pooler does not know the database")
-            .hint(format!("check the database, which came from {}", target.database.origin)),
+        "57P03" => explanation("the server is starting up or recovering").hint("try again in a few seconds"),
+        "57P01" | "57P02" => explanation("the server ended the session").hint("try again when it is back"),
+        "42501" => {
+            explanation(format!("user {} may not connect to database {}", user.value, target.database.value))
+                .hint("ask for GRANT CONNECT ON DATABASE")
+        }
+        "55000" => {
+            explanation("the database does not accept connections").hint("check that it is not a template")
+        }
+        // PgBouncer uses this code for all of its refusals.
+        "08P01" if message.contains("no such database") => {
+            explanation("the pooler does not know the database")
+                .hint(format!("check the database, which came from {}", target.database.origin))
+        }
         "08P01" if message.contains("no such user") || message.contains("password authentication failed") => {
             wrong_password(target)
         }
         "08P01" if message.contains("startup parameter") => {
-            told("the pooler refuses a setting of the session")
+            explanation("the pooler refuses a setting of the session")
                 .hint("remove `options` from the URL and PGOPTIONS, or connect to the server directly")
         }
         "08P01" if message.contains("too many connections") || message.contains("no more connections") => {
-            told("the pooler has no connection left").hint("try again, or connect to the server directly")
+            explanation("the pooler has no connection left")
+                .hint("try again, or connect to the server directly")
         }
         code if code.starts_with("22") || code == "42704" => {
-            told("the server refuses a setting of the session")
+            explanation("the server refuses a setting of the session")
                 .hint("check `options` of the URL and PGOPTIONS")
         }
-        _ => told("the server refused the connection"),
+        _ => explanation("the server refused the connection"),
     }
 }
 
-fn wrong_password(target: &ConnectTarget) -> Told {
+fn wrong_password(target: &ConnectTarget) -> Explanation {
     let user = &target.user.value;
     match &target.server.password {
-        Some(password) => told(format!("the login of user {user} failed"))
+        Some(password) => explanation(format!("the login of user {user} failed"))
             .hint(format!("check the user and the password, which came from {}", password.origin)),
         None => target.notes.iter().filter(|note| note.contains("password file")).fold(
-            told(format!("user {user} needs a password, and none was found"))
+            explanation(format!("user {user} needs a password, and none was found"))
                 .hint("set PGPASSWORD, or add a line to ~/.pgpass"),
-            |told, note| told.hint(format!("note that {note}")),
+            |explained, note| explained.hint(format!("note that {note}")),
         ),
     }
 }
 
-fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Told {
+fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
     let host = &target.server.host;
     let check_host = || match (&host.origin, &target.server.port.origin) {
         (Origin::Default, Origin::Default) => {
@@ -218,17 +229,19 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Told {
     match (error.kind(), &host.value) {
         (ErrorKind::InvalidData, _) => from_tls(target, &error.to_string()),
         (ErrorKind::NotFound, Host::Socket(folder)) => {
-            told(format!("there is no socket in {}", folder.display())).hint(check_host())
+            explanation(format!("there is no socket in {}", folder.display())).hint(check_host())
         }
         (ErrorKind::PermissionDenied, Host::Socket(_)) => {
-            told("the socket may not be opened").hint("run as a user who may, or connect by TCP")
+            explanation("the socket may not be opened").hint("run as a user who may, or connect by TCP")
         }
         (ErrorKind::ConnectionRefused, _) => {
-            told("nothing listens there").hint(check_host()).hint("check that the server is running")
+            explanation("nothing listens there").hint(check_host()).hint("check that the server is running")
         }
-        (ErrorKind::TimedOut, _) => told("the network gave up waiting for an answer").hint(check_host()),
+        (ErrorKind::TimedOut, _) => {
+            explanation("the network gave up waiting for an answer").hint(check_host())
+        }
         (ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable | ErrorKind::NetworkDown, _) => {
-            told("the host cannot be reached").hint("check the network, a VPN, and the host's name")
+            explanation("the host cannot be reached").hint("check the network, a VPN, and the host's name")
         }
         (
             ErrorKind::ConnectionReset
@@ -236,20 +249,20 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Told {
             | ErrorKind::UnexpectedEof
             | ErrorKind::BrokenPipe,
             _,
-        ) => told("the connection was closed during the login")
+        ) => explanation("the connection was closed during the login")
             .hint("check that a PostgreSQL server listens there, and its log"),
-        _ => told("the connection failed").hint(check_host()),
+        _ => explanation("the connection failed").hint(check_host()),
     }
 }
 
-/// How whoever looks after the server makes a certificate that can be verified.
-fn better_certificate(target: &ConnectTarget, told: Told) -> Told {
+/// Adds hints on how the server's administrator can create a verifiable certificate.
+fn better_certificate(target: &ConnectTarget, explained: Explanation) -> Explanation {
     let name = match &target.server.host.value {
         Host::Tcp(name) => name.clone(),
         Host::Socket(_) => "localhost".to_owned(),
     };
     let kind = if name.parse::<IpAddr>().is_ok() { "IP" } else { "DNS" };
-    told.hint(format!(
+    explained.hint(format!(
         "make a better certificate in the server's data directory: `openssl req -x509 -key server.key -days 3650 -subj {} \
          -addext {} -addext basicConstraints=critical,CA:FALSE -out server.crt`, and `psql -c 'SELECT pg_reload_conf()'`",
         quote(&format!("/CN={name}")),
@@ -258,38 +271,40 @@ fn better_certificate(target: &ConnectTarget, told: Told) -> Told {
     .hint("where an authority of your own signs it, add `-CA root.crt -CAkey root.key`; else server.crt is its own sslrootcert")
 }
 
-fn from_tls(target: &ConnectTarget, message: &str) -> Told {
+fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
     let mode = target.effective_sslmode();
     if message.contains("does not support TLS") {
-        return told(format!("the server has no TLS, which sslmode {mode} demands"))
+        return explanation(format!("the server has no TLS, which sslmode {mode} demands"))
             .hint("turn TLS on in the server; a weaker sslmode sends everything in the clear");
     }
     if message.contains("UnsupportedCertVersion") {
         let Server { host, port, .. } = &target.server;
         let tunnel = format!("ssh -N -L 6543:localhost:{} {}", port.value, quote(&host.value.to_string()));
-        let told = told("the server's certificate is of version 1, which cannot be used for TLS here");
-        return better_certificate(target, told).hint(format!(
+        let explained =
+            explanation("the server's certificate is of version 1, which cannot be used for TLS here");
+        return better_certificate(target, explained).hint(format!(
             "until then connect through SSH, which encrypts as well: run `{tunnel}` beside this, and name localhost, \
              port 6543 and sslmode=disable"
         ));
     }
     if message.contains("CaUsedAsEndEntity") {
-        let told = told("the server's certificate is that of an authority, which no server may show");
-        return better_certificate(target, told);
+        let explained =
+            explanation("the server's certificate is that of an authority, which no server may show");
+        return better_certificate(target, explained);
     }
     if message.contains("UnknownIssuer") {
-        return told("the server's certificate is not signed by a trusted authority")
+        return explanation("the server's certificate is not signed by a trusted authority")
             .hint("let sslrootcert name the certificate of the authority that signed it");
     }
     if message.contains("not valid for name") || message.contains("NotValidForName") {
-        let told = told(format!("the server's certificate is not for the name {}", target.server.host.value)).hint(
+        let explained = explanation(format!("the server's certificate is not for the name {}", target.server.host.value)).hint(
             "name the host as the certificate does, and give its address as hostaddr where the name leads elsewhere",
         );
-        return better_certificate(target, told);
+        return better_certificate(target, explained);
     }
     if message.contains("xpired") || message.contains("NotValidYet") {
-        return told("the server's certificate is not valid at this time")
+        return explanation("the server's certificate is not valid at this time")
             .hint("renew it, or check this machine's clock");
     }
-    told("the TLS handshake failed").hint("check the certificates on both sides and the server's log")
+    explanation("the TLS handshake failed").hint("check the certificates on both sides and the server's log")
 }

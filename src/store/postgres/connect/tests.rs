@@ -1,4 +1,4 @@
-//! Against sockets of our own that answer what a server in trouble would.
+//! Tests against local sockets that imitate a failing server.
 
 use std::error::Error as _;
 
@@ -24,7 +24,7 @@ async fn failure_of(url: &str, limit: Duration) -> Error {
     error
 }
 
-/// Listens once, reads the first message and answers. Gives the port.
+/// Accepts one connection and replies to its first message. Returns the port.
 async fn answering(answer: Vec<u8>) -> u16 {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
@@ -33,7 +33,7 @@ async fn answering(answer: Vec<u8>) -> u16 {
         let mut message = [0; 1024];
         let _ = stream.read(&mut message).await.unwrap();
         stream.write_all(&answer).await.unwrap();
-        // Until the client has hung up, so that it reads the answer.
+        // Wait for the client to hang up, so that it gets to read the answer.
         let _ = stream.read(&mut message).await;
     });
     port
@@ -83,7 +83,7 @@ async fn each_refusal_of_a_server_has_a_message_and_a_hint_of_its_own() {
 }
 
 #[tokio::test]
-async fn a_missing_password_is_told_from_a_wrong_one() {
+async fn a_missing_password_is_distinguished_from_a_wrong_one() {
     let port = answering(error_response("28P01", "password authentication failed")).await;
     let url = format!("postgres://127.0.0.1:{port}/x?sslmode=disable");
     let error = failure_of(&url, Duration::from_secs(5)).await;
@@ -92,7 +92,7 @@ async fn a_missing_password_is_told_from_a_wrong_one() {
 }
 
 #[tokio::test]
-async fn a_server_that_is_not_there_or_is_none() {
+async fn unreachable_and_non_postgres_servers_are_explained() {
     let second = Duration::from_secs(5);
     let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap().port();
     let web = answering(b"HTTP/1.1 400 Bad Request\r\n\r\n".to_vec()).await;

@@ -1,2 +1,2 @@
--- Whether the setting that the session was opened with arrived: no pooler stands between.
+-- Whether our start-up setting reached the server, which means that there is no pooler.
 SELECT current_setting('whizbang.direct', true) = 'yes' AS direct

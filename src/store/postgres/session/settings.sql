@@ -1,10 +1,10 @@
--- Everything that holds for this transaction only, so that it is the same behind a pooler.
+-- Applies our settings to this transaction only, so that they also work behind a pooler.
 -- $1 search_path  $2 statement_timeout  $3 lock_timeout
 SELECT pg_catalog.set_config('search_path', $1, true),
        pg_catalog.set_config('statement_timeout', $2, true),
        pg_catalog.set_config('lock_timeout', $3, true),
        pg_catalog.set_config('idle_in_transaction_session_timeout', '15s', true),
-       -- How times are written where they come as text.
+       -- The format of times in text results.
        pg_catalog.set_config('datestyle', 'ISO', true),
        pg_catalog.set_config('timezone', 'UTC', true),
        pg_catalog.set_config('bytea_output', 'hex', true),

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Lets an operation go on without the approval that it needs; our schema marks it for ever.
+-- Lets an operation proceed without its required approval. Our schema marks it permanently.
 -- $1 operation
 UPDATE whizbang_operator.operations AS o SET
     glass_broken_at = clock_timestamp(),

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- What an operation is about that is about no messages.
+-- Records the items of an operation that is not about messages.
 -- $1 operation  $2 names
 INSERT INTO whizbang_operator.items (operation_id, ordinal, named)
 SELECT $1, item.place - 1, item.named

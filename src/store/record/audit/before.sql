@@ -1,4 +1,4 @@
 -- needs: whizbang_operator
--- The number that is so far before the last one of the chain.
+-- The sequence number at a given distance from the end of the chain.
 -- $1 how far
 SELECT h.sequence - $1 FROM whizbang_operator.audit_head AS h

@@ -1,9 +1,11 @@
 -- needs: whizbang_operator
--- Where records say something else than their columns, their operation and its items do now, oldest first. An
--- operation may have several records, one a chunk; only its last says how it ended. Run it only on records whose
--- hashes are right, for it reads their bodies as JSON. What was pruned since is as the records of the prunes say, each of
--- which begins with what the one before it left; where these are not all known to be right, nothing is said of it.
--- $1 first record  $2 last record  $3 the last record that is known to be right (null: all are)
+-- Finds audit records that disagree with their own columns, their operation or its items, oldest first. An operation
+-- may have one record per chunk, and only the last says how it ended. Verify the hashes first, because this parses the
+-- bodies as JSON.
+--
+-- Pruned items are compared with the records of the prunes, each of which starts from the result of the previous one.
+-- They are skipped unless all of those records are verified.
+-- $1 first record  $2 last record  $3 the last verified record (null: all are verified)
 SELECT a.sequence, a.operation_id,
        CASE
            WHEN (a.body::jsonb ->> 'operation_id')::uuid IS DISTINCT FROM a.operation_id
@@ -21,8 +23,7 @@ CROSS JOIN LATERAL (
         WHERE later.operation_id = a.operation_id AND later.sequence > a.sequence
     ) AS is_last
 ) AS place
--- Both sides are made JSON here, so that a time zone does not matter; columns that a record does not have are not
--- compared.
+-- Both sides are converted to JSON here, so the time zone does not matter. Columns that a record lacks are skipped.
 CROSS JOIN LATERAL (
     SELECT string_agg(now.key, ', ' ORDER BY now.key) AS columns
     FROM jsonb_each(to_jsonb(o)) AS now

@@ -1,7 +1,6 @@
 -- needs: whizbang_operator
--- Items of operations, in their order, also those that are planned and wait for their turn; the images of rows without bodies
--- unless asked for.
--- $1 operation  $2 items at the most  $3 with bodies  $4 that ended so, or null for all
+-- The items of an operation in order, including pending members. Row images omit bodies unless requested.
+-- $1 operation  $2 limit  $3 include bodies  $4 results (null: all)
 SELECT i.ordinal, i.named, i.source_table, i.message_id, i.dead_letter_id, i.stream_id, i.result, i.code, i.message,
        CASE WHEN $3 THEN i.before ELSE i.before - '{event_data,envelope}'::text[] END AS before,
        CASE WHEN $3 OR jsonb_typeof(i.after) <> 'object' THEN i.after ELSE i.after - 'event_data' END AS after

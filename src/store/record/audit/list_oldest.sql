@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- As list.sql, oldest first: a parameter that turned the order round would keep the index from being read in it.
+-- Like list.sql, oldest first. Choosing the direction by a parameter would prevent an ordered index scan.
 -- $1 after this time  $2 and this operation  $3 limit  $4 services  $5 since  $6 until  $7 actor (LIKE)
 -- $8 actions  $9 id of an operation, message, dead letter or stream  $10 ticket (LIKE)  $11 states
 SELECT o.operation_id, o.action, o.service, o.state, o.actor, o.os_user, o.host, o.database_role, o.reason, o.ticket,

@@ -1,4 +1,4 @@
-//! The first members of an operation, which are done before all others; and how much waits for the workers.
+//! Pacing of bulk operations: the canary members that run first, and the workers' backlog.
 
 use std::collections::BTreeMap;
 
@@ -19,24 +19,20 @@ struct Candidate {
     text: Option<String>,
 }
 
-/// How far the canary of an operation is.
+/// The progress of an operation's canary.
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct Canary {
-    /// Its members that are left to do.
     pub left_to_do: i64,
-    /// The messages that were let run.
+    /// The number of messages released to the workers.
     pub done: i64,
-    /// Whether anything behind it was begun: then it has passed.
+    /// Whether later members were started, which means that the canary passed.
     pub passed: bool,
-    /// The ordinal below which another canary comes.
+    /// A further canary gets ordinals below this one.
     pub first: i32,
 }
 
-/// Puts `count` members of the operation of the transaction before all others: each the first of its stream, over as many
-/// signatures as there are. Gives how many there are.
-///
-/// # Errors
-/// What the database runs into.
+/// Moves up to `count` members to the front, and returns how many it moved. Each is the first of its stream, and
+/// together they cover as many error signatures as possible.
 pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> {
     let count = count as usize;
     let mut by_signature: BTreeMap<Option<ErrorSignature>, Vec<i32>> = BTreeMap::new();
@@ -61,19 +57,13 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     Ok(found)
 }
 
-/// How far the canary of an operation is that is below an ordinal: 0, or the first of one that was there before.
-///
-/// # Errors
-/// What the database runs into.
+/// The progress of the canary below ordinal `below`, which is 0 or the first ordinal of the previous canary.
 pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<Canary> {
     tx.row("look at the canary", statement(sql!("record/bulk/canary.sql")).bind(operation).bind(below)).await
 }
 
 impl Store {
-    /// Chooses a canary for an operation that was planned without; see [`choose_canary`].
-    ///
-    /// # Errors
-    /// What the database runs into.
+    /// Runs [`choose_canary`] for an operation that was planned without a canary.
     pub async fn choose_canary(&mut self, request: &Request, count: u32) -> Result<usize> {
         let chosen = self.transact(request, Mode::Apply, async |tx| choose_canary(tx, count).await).await;
         chosen.map_err(Into::into)
@@ -85,10 +75,7 @@ struct Waiting {
     waiting: i64,
 }
 
-/// The number of rows that wait for a worker now in the work table that has most of them; not counted beyond `limit`.
-///
-/// # Errors
-/// What the database runs into.
+/// The largest number of due rows in any one work table, capped at `limit`.
 pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
     let split = tx.capabilities().split_inbox();
     let count = statement(on_inbox!(split, sql!("record/bulk/waiting.sql"))).bind(limit);
@@ -96,10 +83,7 @@ pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
     Ok(counted.waiting)
 }
 
-/// Keeps how many members a plan found ready, of those that it looked at.
-///
-/// # Errors
-/// What the database runs into.
+/// Records how many members the plan judged, and how many of those were ready.
 pub async fn keep_judgement(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
     let keep = statement(sql!("record/bulk/judged.sql")).bind(tx.operation_id()).bind(judged).bind(ready);
     tx.execute("keep the judgement", keep).await.map(drop)

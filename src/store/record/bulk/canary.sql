@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- How far the canary of an operation is: its members that are left to do, the items that were done of it, whether anything behind
--- it was begun, and the first ordinal that an item has: another canary comes before that.
+-- The progress of a canary: its remaining members, its done items, whether later members were started, and the lowest
+-- item ordinal, below which a further canary goes.
 -- $1 operation  $2 the canary is below this ordinal
 SELECT (SELECT count(*) FROM whizbang_operator.members AS m WHERE m.operation_id = $1 AND m.ordinal < $2) AS left_to_do,
        (SELECT count(*) FROM whizbang_operator.items AS i

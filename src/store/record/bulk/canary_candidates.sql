@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, whizbang_operator
--- The first members of their streams, with their errors: among them a canary is chosen, so that no stream is out of order.
--- Streams that had a canary before come last: what failed of it may hold them up.
+-- The candidates for a canary, with their errors. Only the first member of a stream qualifies, which preserves order.
+-- Streams from an earlier canary come last, because its failures may block them.
 -- $1 operation  $2 length of the error text
 SELECT m.ordinal, left(d.error_text, $2) AS text
 FROM whizbang_operator.members AS m

@@ -1,7 +1,7 @@
 -- needs: wh_dead_letters, whizbang_operator
 -- with: service/dead_letters/passing.sql
--- Makes the dead letters that pass a filter the members of an operation, stream by stream in the order of their messages, or
--- of the events where these are those of projections: the ids of such work say nothing.
+-- Stores the matching dead letters as members, by stream in message order. Projection items go in event order, because
+-- their own ids have no meaningful order.
 -- $18 operation
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
 SELECT $18,

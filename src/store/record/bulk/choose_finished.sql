@@ -1,6 +1,7 @@
 -- needs: wh_dead_letters, whizbang_operator
 -- with: service/dead_letters/passing.sql
--- As choose_dead_letters.sql, of those alone that were recovered, as long ago as they have to be dead, or given up.
+-- Like choose_dead_letters.sql, for dead letters that were given up or recovered. The filter's minimum age also applies
+-- to the recovery.
 -- $18 operation
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
 SELECT $18, row_number() OVER (ORDER BY d.stream_id, d.source_id, d.dead_letter_id) - 1, d.dead_letter_id, d.source_table,

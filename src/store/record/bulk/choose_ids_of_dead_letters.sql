@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters, whizbang_operator
--- Notes ids of dead letters, or of their messages, with their streams, for order_ids_of_dead_letters.sql.
+-- Stages dead letter or message ids, with their streams, for order_ids_of_dead_letters.sql.
 -- $1 operation  $2 ids  $3 ordinal of the first
 WITH given AS MATERIALIZED (
     SELECT g.id, $3::int + g.ordinal::int - 1 AS ordinal, d.source_table, d.source_id, d.stream_id

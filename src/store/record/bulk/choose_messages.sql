@@ -1,7 +1,8 @@
 -- needs: wh_dead_letters, whizbang_operator
 -- with: service/dead_letters/passing.sql
--- As choose_dead_letters.sql, one for each message: the newest that is not recovered or, where those are meant as well, the newest.
--- $18 operation  $19 whether messages are meant that came back
+-- Like choose_dead_letters.sql, with one dead letter per message: the newest unrecovered one or, if recovered messages
+-- are included, the newest.
+-- $18 operation  $19 include recovered messages
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
 SELECT $18, row_number() OVER (ORDER BY d.stream_id, d.event_id COLLATE "C", d.source_id, d.dead_letter_id) - 1,
        d.dead_letter_id, d.source_table, d.source_id, d.stream_id

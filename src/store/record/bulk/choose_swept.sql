@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, whizbang_operator
 -- with: service/dead_letters/passing.sql
--- As choose_dead_letters.sql, of those alone that the service's sweep for a generation would take.
+-- Like choose_dead_letters.sql, for dead letters that the service's generation sweep would take.
 -- $18 operation  $19 generation  $20 statuses that the sweep leaves alone
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
 SELECT $18,

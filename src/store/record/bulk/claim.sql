@@ -1,9 +1,11 @@
 -- needs: whizbang_operator
--- Locks those of the next members of an operation that nobody else works on; the first that is left stands in every row,
--- and alone where others work on all of them. The lock is all there is to a claim: it ends with the transaction. Taken are
--- those whose stream has no earlier member that is neither among them nor done: two transactions at once must not put back
--- parts of one stream.
--- The ordinals have an end of their own, for with a limit the planner, which does not know how many are left, sorts them all.
+-- Locks the next members that nobody else is working on. The row lock is the whole claim, and ends with the
+-- transaction. Every result row has the first remaining ordinal, which is returned alone if others hold all members.
+--
+-- A member is "taken" only if every earlier member of its stream is done or in this claim, because two transactions
+-- must not replay parts of one stream at once.
+--
+-- This uses a range instead of LIMIT, with which the planner, not knowing how many remain, would sort them all.
 -- $1 operation  $2 from this ordinal on  $3 how many ordinals  $4 only below this ordinal
 WITH first AS MATERIALIZED (
     SELECT m.ordinal
@@ -19,7 +21,7 @@ WITH first AS MATERIALIZED (
     ORDER BY m.ordinal
     FOR UPDATE SKIP LOCKED
 ), gap AS (
-    -- The members of a stream follow each other, so an earlier one is missing only where the ordinals have a gap.
+    -- A stream's members are consecutive, so an earlier one can only be missing at a gap in the ordinals.
     SELECT c.ordinal, c.stream_id
     FROM (SELECT c.*, lag(c.ordinal) OVER (ORDER BY c.ordinal) AS previous FROM claimed AS c) AS c
     WHERE c.previous IS DISTINCT FROM c.ordinal - 1 AND c.stream_id IS NOT NULL

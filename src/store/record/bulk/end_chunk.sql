@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- Adds a chunk to the totals of its operation, which is settled when nothing is left. Locks the operation, so it comes late
--- in a transaction; no row where it has ended.
+-- Adds a chunk to its operation's totals, and settles the operation if nothing remains. Run it late, because it locks
+-- the operation. Returns no row if the operation has ended.
 -- $1 operation  $2.. done, skipped, failed of the chunk
 UPDATE whizbang_operator.operations AS o SET
     chunks = o.chunks + 1, done = o.done + $2, skipped = o.skipped + $3, failed = o.failed + $4,

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Locks an operation; no row where it is not to be gone on with.
+-- Locks an operation. Returns no row if it has ended.
 -- $1 operation
 SELECT o.operation_id
 FROM whizbang_operator.operations AS o

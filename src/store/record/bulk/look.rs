@@ -1,4 +1,4 @@
-//! What the members of an operation are, while it is planned.
+//! Counts and summarises the members of an operation during planning.
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
@@ -16,48 +16,41 @@ use crate::store::service::filters::{self, on_dead_letters, on_work_rows};
 use crate::store::service::judged::{self, Admitted};
 use crate::store::service::writes::dispositions;
 
-/// How many members an operation has, and of how many streams they are.
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct Size {
-    /// The members.
     pub members: i64,
-    /// Their streams.
     pub streams: i64,
 }
 
-/// The size of the operation of the transaction.
-///
-/// # Errors
-/// What the database runs into.
 pub async fn size(tx: &mut AuditedTx<'_>) -> Result<Size> {
     let count = statement(sql!("record/bulk/count.sql")).bind(tx.operation_id());
     tx.row("count the members", count).await
 }
 
-/// What the members of an operation have in common.
+/// A breakdown of an operation's members.
 #[derive(Debug, Default)]
-pub struct Seen {
-    /// By all that they are counted by but their errors.
+pub struct MemberSummary {
+    /// Counts by everything except the error.
     pub kinds: Kinds,
-    /// By the signature of their error.
+    /// Counts by error signature.
     pub signatures: BTreeMap<Option<ErrorSignature>, i64>,
-    /// What the errors of each signature say.
+    /// The normalized error text of each signature.
     pub errors: BTreeMap<ErrorSignature, String>,
 }
 
-/// Members that are alike.
+/// Member counts by kind.
 pub type Kinds = HashMap<Kind, Span>;
 
-/// What members are alike in.
+/// The attributes by which members are grouped.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, FromRow)]
 pub struct Kind {
-    /// The table, by its name there.
+    /// The table's name in the service's schema.
     pub source_table: String,
-    /// The number of the reason.
+    /// The service's numeric reason code.
     pub failure_reason: Option<i32>,
-    /// The type; of a projection's work row the projection.
+    /// The message type, or the projection's name for a projection work row.
     pub message_type: Option<String>,
-    // Of dead letters alone.
+    // The remaining fields apply only to dead letters.
     #[sqlx(default)]
     pub(super) recovery_status: i32,
     #[sqlx(default)]
@@ -68,19 +61,15 @@ pub struct Kind {
     pub(super) due: bool,
 }
 
-/// How many there are, and when they died or were stored.
+/// The size of a group, and the time range in which its members died or were stored.
 #[derive(Clone, Copy, Debug, Default, FromRow)]
 pub struct Span {
-    /// How many.
     pub count: i64,
-    /// When the oldest did.
     pub oldest_at: Option<Instant>,
-    /// When the newest did.
     pub newest_at: Option<Instant>,
 }
 
 impl Span {
-    /// More of the same.
     pub fn add(&mut self, more: Self) {
         self.count += more.count;
         self.oldest_at = [self.oldest_at, more.oldest_at].into_iter().flatten().min();
@@ -89,37 +78,34 @@ impl Span {
 }
 
 #[derive(FromRow)]
-struct MemberSeen {
+struct MemberRow {
     #[sqlx(flatten)]
     kind: Kind,
     at: Option<Instant>,
     #[sqlx(default)]
     hash: Option<i64>,
-    /// Of dead letters left out where one of the [`BEFORE`] members before has the same one.
+    /// Omitted for a dead letter if one of the previous [`RECENT_ERRORS`] members has the same text.
     error_text: Option<String>,
 }
 
 /// How many hashes of error texts each row is compared with.
-const BEFORE: usize = 4;
+const RECENT_ERRORS: usize = 4;
 
-/// Looks at each member once; `members` says what they are.
-///
-/// # Errors
-/// What the database runs into.
-pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<Seen> {
+/// Summarises the stored members in one pass. `members` tells whether they are work rows or dead letters.
+pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSummary> {
     let look = match members {
         Members::WorkRows(_) | Members::Quarantined(_) | Members::Tails(..) => {
             let any = WorkFilter::default();
             let sql = on_work_rows!(tx.capabilities(), "record/bulk/members_work_rows.sql");
             filters::work_rows(sql, &any, &Admitted::ANY, tx.now())
         }
-        _ if !tx.capabilities().dead_letters() => return Ok(Seen::default()),
+        _ if !tx.capabilities().dead_letters() => return Ok(MemberSummary::default()),
         _ => statement(sql!("record/bulk/members_dead_letters.sql")),
     };
     let look = look.bind(tx.operation_id()).bind(ERROR_TEXT);
-    let mut seen = Seen::default();
-    let mut before: VecDeque<(Option<i64>, Option<ErrorSignature>)> = VecDeque::with_capacity(BEFORE);
-    tx.each("look at the members", look, |MemberSeen { kind, at, hash, error_text }: MemberSeen| {
+    let mut seen = MemberSummary::default();
+    let mut before: VecDeque<(Option<i64>, Option<ErrorSignature>)> = VecDeque::with_capacity(RECENT_ERRORS);
+    tx.each("look at the members", look, |MemberRow { kind, at, hash, error_text }: MemberRow| {
         seen.kinds.entry(kind).or_default().add(Span { count: 1, oldest_at: at, newest_at: at });
         let found = match error_text {
             Some(text) => {
@@ -134,7 +120,7 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<Seen> {
             }
         };
         *seen.signatures.entry(found).or_default() += 1;
-        before.truncate(BEFORE - 1);
+        before.truncate(RECENT_ERRORS - 1);
         before.push_front((hash, found));
     })
     .await?;
@@ -142,20 +128,17 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<Seen> {
 }
 
 #[derive(FromRow)]
-struct Alike {
+struct MemberGroup {
     #[sqlx(flatten)]
     kind: Kind,
     #[sqlx(flatten)]
     span: Span,
 }
 
-/// What would become members, as in [`seen`], for whoever may only look; `None` where that cannot be told without noting them.
-///
-/// # Errors
-/// Schema (7) where the service keeps no dead letters; what the database runs into.
+/// A read-only version of [`seen`] that counts the would-be members. Returns `None` if that requires storing them.
 pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Kinds>> {
     let (filter, sweep, finished): (&DeadLetterFilter, Option<&String>, bool) = match members {
-        // Of a message that died more than once more than one is counted.
+        // A message that died several times is counted several times.
         Members::DeadLetters(filter) | Members::Messages(filter, _) => (filter, None, false),
         Members::Swept(filter, generation) => (filter, Some(generation), false),
         Members::Finished(filter) => (filter, None, true),
@@ -176,7 +159,7 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
         on_dead_letters!("record/bulk/look_dead_letters.sql"),
         filter,
         &admitted,
-        filters::Seen::by(tx),
+        filters::FilterContext::by(tx),
     )
     .bind(sweep.cloned())
     .bind(dispositions::left_by_sweep(tx))
@@ -185,14 +168,12 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
 }
 
 async fn counted(tx: &mut ReadTx<'_>, look: Statement<'_>) -> Result<Kinds> {
-    let alike: Vec<Alike> = tx.rows("count what passes the filter", look).await?;
-    Ok(alike.into_iter().map(|Alike { kind, span }| (kind, span)).collect())
+    let groups: Vec<MemberGroup> = tx.rows("count what passes the filter", look).await?;
+    Ok(groups.into_iter().map(|MemberGroup { kind, span }| (kind, span)).collect())
 }
 
-/// The members of `limit` ordinals from the first one on that is not below `from`, with the ordinal after the last.
-///
-/// # Errors
-/// What the database runs into.
+/// Returns a window of `limit` ordinals, starting with the first member at or after `from`, and the ordinal to continue
+/// from.
 pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Claim, i32)> {
     let page = statement(sql!("record/bulk/page.sql")).bind(tx.operation_id()).bind(from).bind(limit);
     let members: Vec<Member> = tx.rows("look at the members", page).await?;

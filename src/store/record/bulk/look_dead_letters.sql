@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters
 -- with: service/dead_letters/passing.sql
--- What would become the members of an operation, by table, reason and type. For whoever may only look; the conditions are
--- those of choose_dead_letters.sql, choose_swept.sql and choose_finished.sql.
--- $18 generation of a sweep (null: no sweep)  $19 statuses that the sweep leaves alone  $20 the finished alone
+-- Counts an operation's would-be members by table, reason and type, for read-only roles. The conditions match
+-- choose_dead_letters.sql, choose_swept.sql and choose_finished.sql.
+-- $18 generation of a sweep (null: no sweep)  $19 statuses that the sweep leaves alone  $20 only finished ones
 SELECT d.source_table, d.failure_reason, d.message_type,
        count(*) AS count, min(d.dead_lettered_at) AS oldest_at, max(d.dead_lettered_at) AS newest_at
 FROM passing AS d

@@ -1,7 +1,7 @@
 -- needs: wh_dead_letters, whizbang_operator
--- The members of an operation that are dead letters, each with what a plan counts it by. They are counted in the program, for
--- only that makes signatures of their errors. In most outages many have the same one: what one of the four before has as well is
--- not sent again. Only what is too long is cut, for cutting counts the characters.
+-- The dead letter members of an operation, with the attributes that a plan groups by. The program counts them, because
+-- only it can compute error signatures. Errors repeat in most outages, so a text is omitted if one of the previous four
+-- rows has it. Only long texts are truncated, because truncating has to count characters.
 -- $1 operation  $2 length of the error text
 SELECT m.source_table, m.failure_reason, m.message_type, m.at, m.recovery_status, m.disposition, m.recovered, m.due, m.hash,
        CASE

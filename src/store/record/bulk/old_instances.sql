@@ -1,6 +1,5 @@
 -- needs: wh_dead_letters
--- Which of these instances put their newest dead letter under another generation than the newest there is. No index serves
--- this, so it is one scan for all of them.
+-- The instances whose newest dead letter is not of the newest generation. No index helps, so one scan covers all.
 -- $1 instances  $2 the newest generation
 SELECT newest.id
 FROM (

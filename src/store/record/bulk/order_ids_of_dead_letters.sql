@@ -1,6 +1,5 @@
 -- needs: wh_dead_letters, whizbang_operator
--- Makes the ids that were noted for an operation its members, in the order of choose_dead_letters.sql; those of which nothing
--- is known come last.
+-- Turns staged ids into members, in the order of choose_dead_letters.sql. Unknown ids come last.
 -- $1 operation
 WITH given AS (
     DELETE FROM whizbang_operator.members AS m WHERE m.operation_id = $1 RETURNING m.*

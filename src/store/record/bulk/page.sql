@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- Members of an operation, in their order. The ordinals have an end of their own, for with a limit the planner, which does not
--- know how many there are, sorts them all.
+-- A page of an operation's members. This uses a range instead of LIMIT, with which the planner, not knowing how many
+-- there are, would sort them all.
 -- $1 operation  $2 from this ordinal on  $3 how many ordinals
 WITH first AS MATERIALIZED (
     SELECT m.ordinal

@@ -1,12 +1,12 @@
-//! Dead letters that are held for an operation until it comes to them, so that neither the service's own recovery, which
-//! loses columns, nor the sweep of a deploy takes them before (facts §6.1, §6.21).
+//! Reserves dead letters by holding them until their operation reaches them. Otherwise the service's own recovery,
+//! which loses columns, or a deploy's sweep could take them first (facts §6.1, §6.21).
 
 use std::collections::BTreeSet;
 
 use serde_json::json;
 use uuid::Uuid;
 
-use super::{By, append_audit};
+use super::{Attribution, append_audit};
 use crate::error::Result;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::read::{ReadTx, statement};
@@ -14,17 +14,14 @@ use crate::store::postgres::session::Store;
 use crate::store::service::writes::dispositions::Entry;
 use crate::store::service::writes::reservations;
 
-/// How the note at a reserved dead letter begins.
+/// The start of the note on a reserved dead letter.
 const RESERVED: &str = "reserved for operation";
-/// The chunk of records that are about no item.
+/// The chunk number of audit records that cover no items.
 const NO_ITEMS: i32 = i32::MIN;
-/// Members of one transaction.
+/// Members per transaction.
 const PORTION: i64 = 500;
 
-/// Those of these dead letters that are held for an operation, which gives them back in the end.
-///
-/// # Errors
-/// What the database runs into.
+/// Returns the dead letters among `ids` that an operation has reserved and will eventually release.
 pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     if ids.is_empty() {
         return Ok(BTreeSet::new());
@@ -36,12 +33,9 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
 }
 
 impl Store {
-    /// Holds the dead letters of an operation that is planned, portion by portion, each with its record. Gives how many
-    /// are held for it.
-    ///
-    /// # Errors
-    /// What the database runs into; what is held by then stays with the operation, and is given back by its end.
-    pub async fn reserve(&mut self, request: &Request, by: &By) -> Result<usize> {
+    /// Reserves a planned operation's dead letters in audited batches, and returns their number. After a failure, those
+    /// already reserved stay so until the operation ends.
+    pub async fn reserve(&mut self, request: &Request, by: &Attribution) -> Result<usize> {
         let (mut from, mut held) = (i32::MIN, 0);
         loop {
             let reserve = async |tx: &mut AuditedTx<'_>| {
@@ -60,11 +54,9 @@ impl Store {
         }
     }
 
-    /// Gives back what is reserved for an operation, portion by portion, each with its record.
-    ///
-    /// # Errors
-    /// Conflict (6) where somebody holds locks on them; what the database runs into.
-    pub(super) async fn unreserve(&mut self, request: &Request, by: &By) -> Result<()> {
+    /// Releases an operation's reservations in audited batches. Fails with conflict (6) if another session has them
+    /// locked.
+    pub(super) async fn unreserve(&mut self, request: &Request, by: &Attribution) -> Result<()> {
         loop {
             let unreserve = async |tx: &mut AuditedTx<'_>| {
                 let (members, given_back) = reservations::give_back(tx, None, PORTION).await?;
@@ -78,8 +70,8 @@ impl Store {
     }
 }
 
-/// Gives back what is reserved of the members that the transaction has claimed, before anything is done to them: they are
-/// judged, and recorded, as they were.
+/// Releases the claimed members before they are processed, so that they are judged and recorded in their original
+/// state.
 pub(super) async fn give_back_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) -> Result<()> {
     if !tx.capabilities().dead_letters() {
         return Ok(());
@@ -87,7 +79,7 @@ pub(super) async fn give_back_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) 
     reservations::give_back(tx, Some(ordinals), i64::MAX).await.map(drop)
 }
 
-async fn record(tx: &mut AuditedTx<'_>, by: &By, what: &str, count: usize) -> Result<()> {
+async fn record(tx: &mut AuditedTx<'_>, by: &Attribution, what: &str, count: usize) -> Result<()> {
     if count == 0 {
         return Ok(());
     }

@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- The items of an operation by what became of them, those left to do last. Those that are done are counted already, and an
--- index has the others. What a replay handed to the service is recorded as done, and pending for whoever asks.
+-- Counts an operation's items by result, pending last. Done items are already counted, and an index covers the rest.
+-- Items that a replay handed to the service are stored as done but reported as pending.
 -- $1 operation
 WITH handed_over AS (
     SELECT i.code, count(*) AS count, (array_agg(i.message ORDER BY i.ordinal))[1] AS message

@@ -1,5 +1,5 @@
 -- needs: wh_message_deduplication.observation_count, whizbang_operator
--- How many members of an operation are messages that arrived so often that the service may take them for poison.
+-- Counts the members that arrived so often that the service may treat them as poison.
 -- $1 operation  $2 arrivals
 SELECT count(*) AS count
 FROM whizbang_operator.members AS m

@@ -1,6 +1,6 @@
--- Begins a chunk. Its lock is taken before anything else, and together with other chunks: who ends the operation waits for
--- those under way, and those to come wait for the end. Two numbers, for the service's own such locks are one. Nor does a chunk
--- take further processors away from the service: what it scans, it scans alone.
+-- Starts a chunk by taking the operation's lock in shared mode, before any other lock. Ending the operation then waits
+-- for running chunks, and new chunks wait for the end. The two-key form avoids the service's one-key locks. Parallel
+-- scans are disabled so that a chunk takes no extra CPUs from the service.
 -- $1 operation
 SELECT pg_advisory_xact_lock_shared(hashtext('whizbang_operator.operation'), hashtext($1::uuid::text)),
        set_config('max_parallel_workers_per_gather', '0', true)

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Takes all members out of an operation, which are done at once.
+-- Removes and returns all members of an operation that runs in one transaction.
 -- $1 operation
 DELETE FROM whizbang_operator.members AS m
 WHERE m.operation_id = $1

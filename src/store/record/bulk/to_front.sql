@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Puts members before all others: their ordinals become negative, below those of the items that were put there before.
+-- Moves members to the front by giving them negative ordinals, below any that were moved there earlier.
 -- $1 operation  $2 ordinals
 UPDATE whizbang_operator.members AS m
 SET ordinal = chosen.place - cardinality($2::int[]) - 1

@@ -1,6 +1,6 @@
 -- needs: wh_outbox, wh_perspective_events
 -- with: service/shapes/inbox_*.sql
--- How many rows wait for a worker now in the work table that has most of them; not counted beyond a limit.
+-- The largest number of due rows in any one work table, capped at a limit.
 -- $1 limit
 SELECT greatest(
     (SELECT count(*) FROM (SELECT FROM wh_outbox AS w WHERE w.processed_at IS NULL AND (w.scheduled_for IS NULL OR w.scheduled_for <= now()) LIMIT $1) AS waiting),

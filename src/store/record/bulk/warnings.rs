@@ -1,4 +1,4 @@
-//! What a plan of dead letters is to be warned of, beside what stands against single ones.
+//! Warnings about a whole plan of dead letters, as opposed to objections to single ones.
 
 use std::collections::BTreeMap;
 
@@ -15,10 +15,10 @@ use crate::store::postgres::read::statement;
 use crate::store::service::instances;
 use crate::store::service::writes::promotion;
 
-/// Arrivals from which on a replay may be taken for poison (facts §1.12).
+/// After this many arrivals, the service may treat a replay as poison (facts §1.12).
 const OFTEN: i32 = 3;
 
-/// What is to be warned of, with how many members, or instances, it is about.
+/// Each warning with the number of members or instances that it concerns.
 pub type Warnings = Vec<(String, i64)>;
 
 #[derive(FromRow)]
@@ -26,10 +26,7 @@ struct Count {
     count: i64,
 }
 
-/// What the members of the operation of the transaction, which are dead letters of these kinds, are to be warned of.
-///
-/// # Errors
-/// What the database runs into.
+/// The warnings for the transaction's operation, whose members are dead letters of these kinds.
 pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings> {
     let operation = tx.operation_id();
     let recovery = tx.capabilities().recovery();

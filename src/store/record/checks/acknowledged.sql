@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Of each check of a service the acknowledgement that came last.
+-- The latest acknowledgement of each of a service's checks.
 -- $1 service
 SELECT DISTINCT ON (o.parameters ->> 'check') o.actor, o.reason, o.parameters
 FROM whizbang_operator.operations AS o

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Operations on a service that wait for the approval of a second person, and those that went on without within a day.
+-- A service's operations that await approval, and those that bypassed it within the last day.
 -- $1 service
 SELECT waiting.count AS waiting, waiting.since, waiting.first AS first_waiting,
        broken.count AS broken, broken.last AS last_broken, broken.actor AS broken_by

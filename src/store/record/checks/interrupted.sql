@@ -1,7 +1,7 @@
 -- needs: whizbang_operator
--- Operations of a service that were done in part, and at which nobody works: no chunk is under way, and the last one ended longer
--- ago than the next takes to begin. That is at most a minute, but hardly ever an hour where a canary or the service's backlog is waited
--- for. Latest first.
+-- Partly done operations that nobody is working on, latest first. No chunk is running, and the pause since the last one
+-- is too long. A normal pause is at most a minute, or rarely up to an hour when waiting for a canary or the service's
+-- backlog.
 -- $1 service
 SELECT o.operation_id, o.action, o.pending, last.at AS last_at
 FROM whizbang_operator.operations AS o
@@ -16,7 +16,7 @@ WHERE o.service = $1 AND o.settled_at IS NULL AND o.state = 'running' AND o.chun
       ELSE interval '1 hour'
   END
   AND NOT EXISTS (
-      -- As a chunk takes it; see record/bulk/share.sql.
+      -- The lock that a running chunk holds; see record/bulk/share.sql.
       SELECT FROM pg_locks AS l
       WHERE l.locktype = 'advisory' AND l.objsubid = 2
         AND l.classid::bigint = hashtext('whizbang_operator.operation')::bigint & 4294967295

@@ -1,7 +1,7 @@
 -- needs: whizbang_operator, wh_outbox, wh_perspective_events
 -- with: service/shapes/inbox_*.sql
--- Rows that an operation of ours parked until a time that came a minute ago or earlier, and that nothing has claimed or
--- scheduled since. A minute is what a claim may take.
+-- Rows that we parked, that have been due for at least a minute, and that nothing has claimed or rescheduled. A claim
+-- may take up to a minute.
 -- $1 service
 , parked AS (
     SELECT DISTINCT i.source_table, i.message_id, (i.after ->> 'scheduled_for')::timestamptz AS until

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- What became of some findings, oldest first.
+-- The history of some findings, oldest first.
 -- $1 findings
 SELECT c.finding_id, c.at, c.change, c.details, c.operation_id, o.actor, o.reason
 FROM whizbang_operator.finding_changes AS c

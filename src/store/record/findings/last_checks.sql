@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- How the last check of each invariant of a service went, and what is open of it.
+-- The latest check of each of a service's invariants, with its number of open findings.
 -- $1 service
 SELECT c.invariant, c.checked_at, c.verdict, c.violations, c.error, c.held_at, found.open, found.critical
 FROM whizbang_operator.invariant_checks AS c

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Findings, newest first seen first.
+-- Findings by the time they were first seen, newest first.
 -- $1 after this time  $2 and this finding  $3 limit  $4 services  $5 invariants  $6 states  $7 severities
 -- $8 sagas, by name or id  $9 first seen since this time  $10 and before this one
 SELECT f.*, whizbang_operator.money_at_risk(f.details) AS needs_approval

@@ -1,4 +1,5 @@
 -- needs: whizbang_operator
+-- Locks findings.
 -- $1 findings
 SELECT f.finding_id AS id
 FROM whizbang_operator.findings AS f

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Findings by their ids, or by the keys or sagas that they are about.
+-- Looks up findings by id, key or saga.
 -- $1 services  $2 ids  $3 keys and sagas
 SELECT f.*, whizbang_operator.money_at_risk(f.details) AS needs_approval
 FROM whizbang_operator.findings AS f

@@ -1,7 +1,6 @@
 -- needs: whizbang_operator
--- What a check found of one invariant: new findings are opened, those that are still there seen again, closed and changed ones
--- opened anew, and those that are there no longer closed, whether or not somebody settled them. What a later snapshot judged
--- stays as it is.
+-- Applies a check to an invariant's findings. It opens new ones, marks persisting ones as seen, reopens closed and
+-- changed ones, and closes those that are gone, resolved or not. Findings that a later snapshot judged are untouched.
 -- $1 service  $2 invariant  $3 saga  $4 severity  $5 repair  $6 time of the snapshot  $7 whether these are all
 -- $8.. one entry each: ids for new findings, keys, saga ids, details, digests
 WITH seen AS (

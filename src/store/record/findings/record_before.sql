@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Findings as they are now, before they change.
+-- Records the before-images of findings.
 -- $1 operation  $2 ordinals of the items  $3 findings
 INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, before)
 SELECT $1, item.ordinal, item.id::text, 'finding', f.finding_id, to_jsonb(f)

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Settles open findings: what they say now is what was settled.
+-- Resolves open findings. The resolution covers their current details.
 -- $1 operation  $2 evidence  $3 findings  $4 the digests that they must still have
 WITH resolved AS (
     UPDATE whizbang_operator.findings AS f SET

@@ -16,11 +16,10 @@ BEGIN
 END $$;
 ";
 
-/// A script that does what `migrate run` would do, its bookkeeping included, so that a later run finds
-/// nothing to do.
+/// Builds a script equivalent to `migrate run`. It includes the bookkeeping, so that a later run finds nothing to do.
 ///
-/// # Errors
-/// Schema (7) when a newer program was here; conflict (6) where the stand-alone schema cannot be had.
+/// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if the stand-alone schema is
+/// refused.
 pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<String> {
     status.require_known()?;
     let pending: Vec<i64> = status.pending().map(|migration| migration.version).collect();

@@ -12,42 +12,35 @@ use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::service::instances;
 use crate::store::service::whizbang_schema::Shape;
 
-/// The stand-alone schema, and what is to be done about it.
+/// The plan for the stand-alone schema.
 #[derive(Clone, Debug)]
 pub struct StandAlone {
-    /// Its name.
     pub schema: String,
-    /// What is to be done.
     pub task: Task,
 }
 
-/// What is to be done about a stand-alone schema.
 #[derive(Clone, Debug)]
 pub enum Task {
-    /// The database has no Whizbang tables: it is created.
+    /// The database has no Whizbang tables yet.
     Create,
-    /// An earlier version of this program made it: it gets what came since, and keeps its data.
+    /// An earlier version of this program created the schema. It is upgraded and keeps its data.
     TakeOver(Shape),
-    /// It is as this program would make it.
+    /// The schema is up to date.
     Nothing,
-    /// It cannot be had here.
+    /// The schema cannot be created or upgraded in this database.
     Refuse {
         /// Stable name of the reason.
         code: &'static str,
-        /// The reason.
         why: String,
     },
 }
 
 #[derive(FromRow)]
-struct Left {
+struct SchemaMark {
     mark: String,
 }
 
-/// What is to be done about the schema `named`; by default the one that is there, else `public`.
-///
-/// # Errors
-/// What the database runs into.
+/// Plans for the schema `named`, which defaults to the existing one, or else `public`.
 pub async fn stand_alone(tx: &mut ReadTx<'_>, named: Option<&str>, status: &Status) -> Result<StandAlone> {
     let found = tx.capabilities().service.clone();
     let named = named.or(Some(found.as_str()).filter(|found| !found.is_empty()));
@@ -62,18 +55,18 @@ pub async fn stand_alone(tx: &mut ReadTx<'_>, named: Option<&str>, status: &Stat
     Ok(StandAlone { schema, task })
 }
 
-/// What is to be done about a schema that has Whizbang tables.
+/// Decides what to do with a schema that already has Whizbang tables.
 async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
-    let asked =
+    let has_bookkeeping =
         ["wh_schema_versions", "wh_schema_migrations"].iter().all(|table| tx.capabilities().table(table));
-    let left: Option<Left> = match asked {
+    let marked: Option<SchemaMark> = match has_bookkeeping {
         true => {
             let ask = statement(sql!("record/migrate/mark.sql"));
             tx.optional("see who made the schema", ask).await?
         }
         false => None,
     };
-    let Some(Left { mark }) = left else { return Ok(has_tables(&status.whizbang_tables)) };
+    let Some(SchemaMark { mark }) = marked else { return Ok(has_tables(&status.whizbang_tables)) };
     let refuse = |code, why: &str| Task::Refuse { code, why: why.to_owned() };
     Ok(match Shape::marked(&mark) {
         None => {
@@ -100,12 +93,11 @@ fn has_tables(tables: &[String]) -> Task {
 }
 
 impl StandAlone {
-    /// Whether it cannot be had here.
     pub fn is_refused(&self) -> bool {
         matches!(self.task, Task::Refuse { .. })
     }
 
-    /// What others have to do where it is taken over.
+    /// The manual steps that an upgrade leaves.
     fn warnings(&self) -> Vec<String> {
         match self.task {
             Task::TakeOver(_) => {
@@ -118,7 +110,7 @@ impl StandAlone {
         }
     }
 
-    /// Its item in the report, as planned or as done; none where there is nothing to do.
+    /// The report item, as planned or as done. `None` if there is nothing to do.
     pub fn outcome(&self, done: bool) -> Option<Outcome> {
         let (result, code, message) = match (&self.task, done) {
             (Task::Nothing, _) => return None,

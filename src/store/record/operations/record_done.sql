@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters, whizbang_operator
--- Items that are done, each with its dead letter as it is now, before it changes.
+-- Records done items, with their dead letters as before-images.
 -- $1 operation  $2 ordinals  $3 dead letters  $4.. what was named, source table, message, after  $8 chunk (null: the whole operation)
 INSERT INTO whizbang_operator.items
     (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, result, message, before, after, chunk)

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- The results of some items.
+-- Records the results of items.
 -- $1 operation  $2 ordinals  $3.. their columns  $12 chunk (null: the whole operation)
 INSERT INTO whizbang_operator.items AS i
     (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, result, code, message, after, chunk)

@@ -1,4 +1,5 @@
 -- needs: whizbang_operator
+-- Starts the record of an operation.
 INSERT INTO whizbang_operator.operations (
     operation_id, parent_id, action, service, actor, os_user, host, reason, ticket, selection, parameters, argv,
     tool_version, era, environment

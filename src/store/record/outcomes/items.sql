@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, whizbang_operator
--- The items that an operation has changed and nobody has taken back, each with the newest of the dead letters that its message got since; those in
--- between are its lineage. The status is that of the newest, or of the one that the item is itself.
+-- An operation's done items that were not undone, each with its message's newest dead letter since then. Those in
+-- between are its lineage. The status is that of the newest dead letter, or else of the item's own.
 -- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,

@@ -1,5 +1,5 @@
 -- needs: wh_outbox, wh_event_store, whizbang_operator
--- The items of an operation that are rows of the outbox, with what the tables show of their messages now.
+-- The current state of the messages of an operation's outbox items.
 -- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text
 SELECT i.ordinal, w.message_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.message_id IS NOT NULL AS is_there,
        (w.status & 32768) = 32768 AS failed, w.attempts AS attempts, left(w.error, $3) AS error, e.event_id IS NOT NULL AS evident

@@ -1,5 +1,5 @@
 -- needs: wh_perspective_events, wh_perspective_cursors, wh_event_store, whizbang_operator
--- The items of an operation that are rows of the perspective events, with what the tables show of their messages now.
+-- The current state of an operation's projection items.
 -- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text
 SELECT i.ordinal, w.event_work_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.event_work_id IS NOT NULL AS is_there,
        (w.status & 32768) = 32768 AS failed, w.attempts AS attempts, left(w.error, $3) AS error, past.cursor IS NOT NULL AS evident
@@ -8,7 +8,7 @@ JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN wh_perspective_events AS w ON w.event_work_id = i.message_id
 CROSS JOIN LATERAL (SELECT coalesce(i.before -> 'envelope' ->> 'event_id', i.before ->> 'event_id')) AS named (id)
 LEFT JOIN LATERAL (
-    -- The cursor has passed the event since, and is not to go back behind it.
+    -- The cursor has since passed the event, and is not due to rewind past it.
     SELECT true AS cursor
     FROM wh_event_store AS e
     JOIN wh_perspective_cursors AS c ON c.stream_id = e.stream_id

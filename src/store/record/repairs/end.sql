@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- What a try came to, where nobody else took the repair up since.
+-- Records the result of an attempt, unless another session has taken over the repair.
 -- $1 key  $2 operation  $3 state  $4 undone  $5 remains  $6 why  $7 the operation that tried it before
 UPDATE whizbang_operator.repairs AS r SET
     state = $3, undone = $4, remains = $5, why = $6, changed_at = clock_timestamp(), operation_id = $2

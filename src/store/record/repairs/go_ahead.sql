@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- Says that the effect is made, in the transaction that makes it, or that a command is about to make it, of which nobody knows
--- then how far it comes; where nobody else took the repair up.
+-- Marks an SQL repair as made, in the transaction that makes it. A command is marked as about to start, after which its
+-- progress is unknown. Does nothing if another session has taken over the repair.
 -- $1 key  $2 operation that began it  $3 whether a command makes it
 UPDATE whizbang_operator.repairs AS r SET
     state = CASE WHEN $3 THEN 'started' ELSE 'made' END, outside = $3, changed_at = clock_timestamp()

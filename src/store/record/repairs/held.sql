@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- What a try of a repair holds: the operations, last first, each with the ids that it was given; without those taken back since.
+-- The holds of a repair attempt that were not undone, newest first, each with the ids it was given.
 -- $1 operation of the try
 SELECT held.operation_id, held.action, array_agg(i.named::uuid ORDER BY i.ordinal) AS ids
 FROM whizbang_operator.operations AS try

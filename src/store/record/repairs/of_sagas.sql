@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- What was done, or begun, to repair sagas, in the order in which it was.
--- $1 service  $2 kind of saga  $3 ids of the sagas (null: what is open, of all)
+-- The started and finished repairs of sagas, oldest first.
+-- $1 service  $2 kind of saga  $3 saga ids (null: the open repairs of all sagas)
 SELECT r.repair_key, r.saga_id, r.invariant, r.action, r.state, r.outside, r.undone, r.remains, r.why, r.tries, r.started_at,
        r.changed_at, r.operation_id, o.actor
 FROM whizbang_operator.repairs AS r

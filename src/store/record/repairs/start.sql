@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- Begins a repair, or begins anew one that is in the state that was seen; gives no row where another session was first.
--- What an earlier try did outside of this database, or left half done, may be there still, whatever becomes of this one.
+-- Starts a repair, or restarts one that is still in the expected state. Returns no row if another session was first.
+-- The external or partial effects of an earlier attempt may remain, however this one ends.
 -- $1 key  $2 service  $3 saga  $4 saga id  $5 invariant  $6 action  $7 version of the saga  $8 operation
 -- $9 the state that was seen (null: there was none)
 INSERT INTO whizbang_operator.repairs AS r

@@ -1,12 +1,12 @@
 -- needs: wh_outbox, wh_inbox, wh_perspective_events, wh_dead_letters, whizbang_operator
 -- also with: service/shapes/no_dead_letters.sql
--- Items whose images are needed still: their messages are in a work table, or dead and not recovered. An unpark, a replay
--- and an undo go by them.
+-- Items whose images an unpark, replay or undo may still need, because their messages are in a work table or are dead
+-- and unrecovered.
 -- $1 operations  $2 their chunks, one entry a part
 SELECT i.operation_id, i.chunk, i.ordinal
 FROM unnest($1::uuid[], $2::int[]) AS part (id, chunk)
 CROSS JOIN LATERAL (
-    -- Apart, for no index serves both.
+    -- Two queries, because no index serves both cases.
     SELECT i.* FROM whizbang_operator.items AS i WHERE i.operation_id = part.id AND i.chunk = part.chunk
     UNION ALL
     SELECT i.* FROM whizbang_operator.items AS i

@@ -1,7 +1,7 @@
 -- needs: whizbang_operator
--- The parts of operations of a service that ended long enough ago and have images of rows, the oldest first. "stays": why
--- all of an operation's images stay.
--- $1 service  $2 seconds since the end at least
+-- The parts of old enough operations that still have row images, oldest first. "stays" is the reason why all of an
+-- operation's images must be kept.
+-- $1 service  $2 minimum seconds since the operation ended
 SELECT o.operation_id, o.action, o.settled_at, i.chunk, count(*) AS images,
        CASE
            WHEN o.action = 'purge' AND o.settled_at

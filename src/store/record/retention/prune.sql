@@ -1,4 +1,5 @@
 -- needs: whizbang_operator
+-- Prunes the row images of parts of operations.
 -- $1 the operation that prunes  $2 seconds since the end of the pruned ones  $3 operations  $4 their chunks, one entry a part
 -- $5 operations of items whose images stay  $6 their ordinals
 SELECT p.operation_id, p.chunk, p.images, p.kept, p.refused

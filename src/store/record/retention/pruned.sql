@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- That images of an operation were pruned: how many, and last when and by which operation.
+-- How many of an operation's images were pruned, and the time and operation of the latest prune.
 -- $1 operation
 SELECT p.pruned_by, p.pruned_at, (sum(p.images) OVER ())::bigint AS images
 FROM whizbang_operator.pruned AS p

@@ -1,7 +1,7 @@
 -- needs: whizbang_operator
--- The last operation of an actor that changed something and was not taken back. The steps of a runbook are changes of their own;
--- what else is part of another operation is taken back with that.
--- "is_older": the actor has changed something since, which is taken back already, so that this is not the change that one thinks of.
+-- An actor's last operation that changed something and was not undone. Runbook steps count as separate changes, while
+-- other child operations are undone with their parent. "is_older" means that a later change was already undone, so this
+-- may not be the one that the actor has in mind.
 -- $1 actor  $2 service
 SELECT o.operation_id AS id, EXISTS (
            SELECT FROM whizbang_operator.operations AS u

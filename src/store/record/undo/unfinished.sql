@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- The last operation of an actor of which something is left to do.
+-- An actor's last operation that still has work left.
 -- $1 actor  $2 service
 SELECT o.operation_id AS id
 FROM whizbang_operator.operations AS o

@@ -1,9 +1,9 @@
 -- needs: wh_outbox, wh_perspective_events
 -- with: service/shapes/inbox_*.sql
--- Unprocessed rows that are scheduled for later, counted by table, by why they wait and by how long still. A time is
--- the back-off rule's when the row failed and would have failed before now by that rule (facts §3.2).
--- $1 delay in seconds after each number of tries, from 0 on; the last one serves all above
--- $2 bounds between the groups of time
+-- Counts unprocessed rows scheduled for later, by table, reason and time left. A wait counts as back-off if the row
+-- failed and the back-off rule puts that failure in the past (facts §3.2).
+-- $1 delay in seconds after each number of tries, from 0 on; the last entry applies to all higher counts
+-- $2 time bucket bounds
 SELECT row.source_table, row.waits, least(row.tries, cardinality($1::bigint[]) - 1) AS tries,
        CASE WHEN row.scheduled_for = 'infinity' THEN NULL ELSE width_bucket(row.scheduled_for, $2::timestamptz[]) END
            AS bucket,

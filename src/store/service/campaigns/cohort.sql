@@ -1,5 +1,6 @@
 -- needs: wh_dlq_probe_campaigns, wh_dead_letters
--- The held dead letters with this fingerprint that no operator decided about, as the service's campaigns see them (facts §2).
+-- The cohort as the service's campaigns see it: held dead letters with this fingerprint and no operator decision (facts
+-- §2).
 -- $1 fingerprint
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d

@@ -1,7 +1,7 @@
 -- needs: wh_dlq_probe_campaigns, wh_dead_letters
--- The service's canary campaigns, and the errors of which dead letters are held without one, latest first (facts §1.11). A campaign
--- passes over what an operator decided about (facts §2).
--- $1 most rows  $2 length of the error text
+-- Lists canary campaigns, and errors with held dead letters but no campaign, latest first (facts §1.11). Campaigns skip
+-- dead letters with an operator decision (facts §2).
+-- $1 row limit  $2 length of the error text
 WITH held AS (
     SELECT d.error_fingerprint::text AS fingerprint, count(*) AS held, max(d.dead_lettered_at) AS newest,
            (array_agg(d.dead_letter_id ORDER BY d.dead_lettered_at DESC, d.dead_letter_id))[1] AS sample

@@ -1,6 +1,6 @@
 -- needs: wh_dlq_probe_campaigns, wh_dead_letters
--- The latest campaign for the error of each of these dead letters, and whether it is one of its probes.
--- $1 ids  $2 how many are held is to be counted, which may read all dead letters; else what these ids tell has to do
+-- The latest campaign for each dead letter's error, and whether the dead letter is one of its probes.
+-- $1 ids  $2 count all held dead letters, which may scan the table (false: use only these ids)
 SELECT DISTINCT ON (d.dead_letter_id)
        d.dead_letter_id, c.fingerprint::text, c.generation, c.started_at, cardinality(c.probe_ids) AS probes, c.verdict,
        c.probes_succeeded, c.probes_failed, c.verdict_at, c.wave, c.wave_started_at, d.dead_letter_id = ANY (c.probe_ids) AS probe,

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters, wh_outbox, wh_inbox, wh_perspective_events
--- Those of these dead letters whose message is in the table that a recovery would put it into.
+-- Finds the dead letters whose message is already in the table that recovery would put it into.
 -- $1 dead letters
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d

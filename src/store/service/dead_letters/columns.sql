@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
--- The columns of the table, in their order, whether each has to have a value, whether an export writes it as JSON also
--- where it is one text, and whether it holds text, times or numbers.
+-- Lists the table's columns in order: whether each is required, whether an export writes it as JSON even in a text
+-- field, and whether it holds text, times or numbers.
 SELECT a.attname::text AS name, a.attnotnull AS required,
        t.typcategory = 'A' OR t.oid = ANY ('{json,jsonb}'::regtype[]) AS is_json,
        t.typcategory = 'S' AS is_text, t.oid = 'timestamptz'::regtype AS is_time,

@@ -1,9 +1,10 @@
 -- needs: wh_dead_letters
 -- with: service/dead_letters/passing.sql
--- What the service recovers by itself, soonest first: its own condition (facts §3.1, fetch_dead_letters_due) without
--- the time. Without a time of its own a dead letter is due since it died, and at once where it is said to die only later.
--- $18 after this due time (null: from the start)  $19 .. this id  $20 that row included  $21 limit
--- $22 length of the error text  $23 status 1 is that of a message that waits in its queue (facts §6.31)
+-- Lists the dead letters that the service recovers by itself, soonest first. This is the condition of
+-- fetch_dead_letters_due (facts §3.1) without the time check. A dead letter with no retry time is due from its death,
+-- or immediately if that is in the future.
+-- $18 after this due time (null: from the start)  $19 .. this id  $20 inclusive  $21 limit
+-- $22 length of the error text  $23 status 1 means that the message is back in its queue (facts §6.31)
 SELECT due.at AS due_at,
        d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
        d.failure_reason, left(d.error_text, $22) AS error_text, d.attempts_when_dlq AS attempts,

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
 -- with: service/dead_letters/passing.sql
--- Dead letters whole, as lines of JSON, oldest first: as many as have room, and one at the least.
+-- Exports complete dead letters as JSON lines, oldest first. Returns as many as fit, and at least one.
 -- $18 after this id  $19 limit  $20 bytes of lines  $21 only these dead letters
 SELECT p.id, p.line
 FROM (

@@ -1,7 +1,6 @@
 -- needs: wh_dead_letters
--- The different error texts of all dead letters that may be of some errors, and when each first came up under which
--- generation.
--- $1 length of the error text  $2 one of these is in the text (LIKE; null: any text)
+-- Lists the distinct error texts that match any pattern, and when each first appeared in each generation.
+-- $1 length of the error text  $2 LIKE patterns (null: any text)
 SELECT hashtextextended(t.text, 0) AS hash, t.text, t.generation, t.first_at
 FROM (
     SELECT left(d.error_text, $1) AS text, d.generation, min(d.dead_lettered_at) AS first_at

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- The generation that came up last: under which the first dead letter is the youngest of the first ones.
+-- Finds the latest generation: the one whose first dead letter is the most recent.
 SELECT d.generation
 FROM wh_dead_letters AS d
 GROUP BY d.generation

@@ -1,9 +1,9 @@
 -- needs: wh_dead_letters
 -- with: service/dead_letters/needs_you.sql
--- Dead letters by their error: which texts are one group only the program can say. What is said of a group comes from
--- its rows alone; the newest of them is its sample.
+-- Groups dead letters by error, using the program's mapping of texts to groups. A group's figures come only from its
+-- own rows, and its sample is the newest of them.
 -- $20 hashes of error texts  $21 the numbers of their groups  $22 length of the error text
--- $23 groups at the most, those with the most first; rows of other texts are one without a number
+-- $23 maximum groups, largest first; rows with other texts form one unnumbered group
 SELECT g.number, g.count, g.needs_you, g.streams, g.oldest, g.newest, g.sample_id, g.fingerprints, g.groups, g.total,
        left(s.error_text, $22) AS error
 FROM (

@@ -1,8 +1,9 @@
 -- needs: wh_dead_letters
 -- with: service/dead_letters/needs_you.sql
--- Dead letters counted by what $20 says. There are only two keys, a number and a text, because each key slows the grouping down.
--- $20 what to group by  $21 bounds of the groups of age  $22 group by error texts  $23 their length
--- $24 only so many groups, those with the most first (null: all)
+-- Counts dead letters by the attribute in $20. There are only two keys, a number and a text, because each extra key
+-- slows the grouping down.
+-- $20 what to group by  $21 age bucket bounds  $22 group by error texts  $23 their length
+-- $24 maximum groups, largest first (null: all)
 SELECT CASE WHEN NOT $22 THEN coalesce(g.number::text, g.word) END AS key, CASE WHEN $22 THEN g.word END AS error,
        g.count, g.needs_you, g.oldest, g.newest,
        count(*) OVER () AS groups, (sum(g.count) OVER ())::bigint AS total

@@ -1,5 +1,5 @@
--- Every schema of the database that has wh_dead_letters, and whether this role can read it (facts §0: one id can
--- exist in several). Tells the search_path too, which whoever looks there has to put back.
+-- Lists every schema with wh_dead_letters and whether this role can read it. One id can exist in several (facts §0).
+-- Also returns the search_path, which the caller must restore.
 SELECT n.nspname::text AS schema,
        pg_catalog.has_schema_privilege(n.oid, 'USAGE') AND pg_catalog.has_table_privilege(c.oid, 'SELECT') AS readable,
        pg_catalog.current_setting('search_path') AS search_path

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
--- Dead letters as an export wrote them, beside what the table has under their ids. What operators and recovery change in
--- the course of time is not what tells one dead letter from another.
+-- Compares exported dead letters with existing rows of the same id, ignoring columns that operators and recovery change
+-- over time.
 -- $1 lines
 SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
        r.recovered_at IS NULL AND r.recovery_status NOT IN (3, 4) AND r.operator_disposition <> 3 AS open,

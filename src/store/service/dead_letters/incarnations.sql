@@ -1,7 +1,7 @@
 -- needs: wh_dead_letters
--- All dead letters of some messages, newest first, in full but for their bodies. A dead letter's id leads to
--- all dead letters of its message. The index of sources begins with the table, so the tables are named.
--- stack_id is named without its table: where the table lacks it, the name finds the null in "absent".
+-- Reads all dead letters of some messages, newest first, without bodies. A dead letter id stands for its message. The
+-- source tables are listed because the index starts with that column. stack_id is unqualified so that it falls back to
+-- the null in "absent" on older schemas.
 -- $1 ids of messages or dead letters  $2 length of the error text  $3 the whole error as well
 SELECT row.*
 FROM (SELECT NULL::text AS stack_id) AS absent

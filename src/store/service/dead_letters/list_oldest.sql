@@ -1,7 +1,7 @@
 -- needs: wh_dead_letters
 -- with: service/dead_letters/passing.sql
--- As list.sql, oldest first; a file of its own, for the direction of a scan by index cannot be a parameter.
--- $18 after this id  $19 that id included  $20 limit  $21 length of the error text
+-- Like list.sql, but oldest first. It is a separate file because the direction of an index scan cannot be a parameter.
+-- $18 after this id  $19 inclusive  $20 limit  $21 length of the error text
 SELECT d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
        d.failure_reason, left(d.error_text, $21) AS error_text, d.attempts_when_dlq AS attempts,
        d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,

@@ -1,9 +1,9 @@
 -- needs: wh_dead_letters
 -- with: service/dead_letters/passing.sql
--- The dead letters that pass a filter, and which of them wait for a person: nobody has decided about them, and the service does
--- not put them back by itself (facts §3.1), because they are not pending, it does not know their table, or its tries are used up.
--- $18 status 1 is that of a message that waits in its queue (facts §6.31)
--- $19 how often the service tries for each failure reason, from 0 on; the last entry serves all others
+-- Marks the filtered dead letters that need a person. They are undecided, and the service will not recover them (facts
+-- §3.1) because they are not pending, their table is unknown to it, or its tries are used up.
+-- $18 status 1 means that the message is back in its queue (facts §6.31)
+-- $19 how often the service tries for each failure reason, from 0 on; the last entry applies to all others
 , letters AS NOT MATERIALIZED (
     SELECT d.*,
            d.recovered_at IS NULL AND d.recovery_status NOT BETWEEN 3 AND 4 AND d.operator_disposition NOT BETWEEN 2 AND 3

@@ -1,13 +1,13 @@
 -- needs: wh_dead_letters, wh_event_store
--- The dead letters that pass a filter: goes before every statement that says `with: service/dead_letters/passing.sql`, and is
--- planned as a part of it. This is the one place where the filter is written down; what only the program
--- can judge (signature, verdict) comes in as the cases that pass.
+-- The only definition of the dead letter filter. This CTE is prepended to statements that name it in their `with:`
+-- header, and is planned with them. Signatures and verdicts are judged by the program and arrive as a list of matching
+-- cases.
 -- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
--- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 least $9 most attempts  $10 never attempted
+-- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
--- $14 source tables  $15 recovery statuses; -1: nobody has decided about it; -2: the same where a message that waits in its
+-- $14 source tables  $15 recovery statuses; -1: undecided; -2: undecided, on schemas where a message that waits in its
 -- queue has status 1 (facts §6.31)  $16 generations
--- $17 cases that pass, and rows whose history turns theirs (null: any); see judged.rs
+-- $17 matching cases, and rows that are exceptions to their case (null: any); see judged.rs
 WITH passing AS NOT MATERIALIZED (
     SELECT d.*
     FROM wh_dead_letters AS d
@@ -27,7 +27,8 @@ WITH passing AS NOT MATERIALIZED (
       AND ($13::jsonb IS NULL OR NOT EXISTS (
           SELECT FROM jsonb_to_recordset($13) AS wanted (path text[], value text)
           CROSS JOIN LATERAL (
-              -- What it saved, or what its last current hop tells (facts §3.6). A projection has the scope of its event.
+              -- Use the saved scope, or that of the last current hop (facts §3.6). A projection has the scope of its
+              -- event.
               SELECT coalesce(nullif(d.envelope -> 'scope', 'null'), (
                   SELECT hop.value #> '{sc,v,Sc}'
                   FROM jsonb_array_elements(

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, wh_outbox.recovered_from_dead_letter_id, wh_inbox_state, wh_perspective_events
--- Those of these dead letters whose messages were put back before, whatever their status became since: whether the message still
--- waits or runs there. Where it does not and no newer dead letter shows that it failed, it has probably run (facts §7).
+-- For dead letters that were put back before, whatever their status now, returns whether the message is still waiting
+-- or running. If it is not, and there is no newer dead letter, it has probably run (facts §7).
 -- $1 dead letters
 SELECT d.dead_letter_id AS id, row.names_it AS in_work
 FROM wh_dead_letters AS d

@@ -1,4 +1,5 @@
 -- needs: wh_dead_letters, whizbang_operator
+-- Records complete dead letters as the before-images of items.
 -- $1 operation  $2 ordinals of the items  $3 their ids  $4 the tables that the messages came from
 INSERT INTO whizbang_operator.items
     (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, before)

@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters, wh_event_store
 -- with: service/dead_letters/passing.sql
--- Whose the dead letters are: counted by tenant, or of some the tenant of each. The scope is what a dead letter saved, what the last
--- current hop of its message tells, or that of the event of a projection (facts §3.6); a message without one has no tenant.
--- $18 these alone, each by itself (null: all, counted)
+-- Counts dead letters by tenant, or returns the tenant of each given one. The scope comes from the dead letter, the
+-- last current hop of its message, or a projection's event (facts §3.6). A message without a scope has no tenant.
+-- $18 ids to return individually (null: count all)
 SELECT CASE WHEN $18::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, told.scope ->> 't' AS tenant,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM passing AS d

@@ -1,6 +1,7 @@
 -- needs: wh_dead_letters
--- Dead letters that are alike in what decides about them, and that died within the same hour of the last day: one line each.
--- $1 only those that died within this time (null: all)  $2 by the hour, which takes as long as the rest
+-- Counts dead letters by the attributes that determine what happens to them next, and by hour of death within the last
+-- day.
+-- $1 only those that died within this time (null: all)  $2 group by hour, which doubles the run time
 SELECT d.recovery_status, d.operator_disposition AS disposition, d.recovered_at IS NOT NULL AS recovered,
        d.failure_reason, d.recovery_attempts, d.source_table, hour.ago AS hours_ago,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest,

@@ -1,5 +1,5 @@
--- The service's functions with these names, with the arguments of each overload. Where the service shares
--- public (era B), an overload there with other arguments is found by an unqualified call as well.
+-- Lists the service's functions with these names and the arguments of each overload. If the service shares public (era
+-- B), overloads there are included, because an unqualified call finds them too.
 -- $1 names  $2 schema of the service  $3 whether it shares public
 SELECT p.proname::text AS name,
        array_agg(DISTINCT pg_get_function_identity_arguments(p.oid)) AS overloads

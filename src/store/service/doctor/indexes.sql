@@ -1,4 +1,4 @@
--- Tables with their indexes, a row each; a table without any has one row.
+-- Lists the indexes of these tables, one per row. A table without indexes still gets one row.
 -- $1 tables, as the search path finds them
 SELECT t.name AS table, format('%I.%I', n.nspname, c.relname) AS relation,
        i.indexrelid::regclass::text AS index,

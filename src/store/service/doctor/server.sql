@@ -1,4 +1,4 @@
--- The server and the session, from what needs no privilege.
+-- Describes the server and the session. It needs no privileges.
 SELECT
     current_setting('server_version') AS version,
     current_setting('server_version_num')::int AS version_number,

@@ -1,6 +1,6 @@
 -- needs: wh_outbox.emission_position
--- Waiting outbox rows without a position, which is never behind the last one that was published: they may be published
--- twice (facts §4). How many, and the earliest.
+-- Counts waiting outbox rows without a position and returns the earliest. They never compare as behind the last
+-- published position, so they may be published twice (facts §4).
 WITH unplaced AS (
     SELECT o.message_id, o.created_at FROM wh_outbox AS o WHERE o.processed_at IS NULL AND o.emission_position IS NULL
 )

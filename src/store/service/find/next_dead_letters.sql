@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters
 -- with: service/shapes/events_*.sql
--- The next dead letters to be searched, newest first, those of projections with their events: goes before `service/find/having.sql`, and
--- is planned as a part of it.
--- $1 those before this id  $2 so many  $3 the text as a regular expression  $4 the same as JSON writes it
+-- The next batch of dead letters to search, newest first. Those of projections include their events. This CTE is
+-- prepended to having.sql and planned with it.
+-- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped
 , next AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, d.stream_id, d.message_type, d.dead_lettered_at AS at, d.error_text AS error,
            coalesce(d.envelope -> 'event_data', jsonb_build_object('event', e.event_data)) AS body,

@@ -1,8 +1,8 @@
 -- with: service/shapes/inbox_*.sql
--- The next rows of the inbox to be searched, newest first: goes before `service/find/having.sql`, and is planned as a part of it. One
--- without its state waits for ever (facts §1.3), and is searched like any that waits.
--- $1 those before this id  $2 so many  $3 the text as a regular expression  $4 the same as JSON writes it
--- $5 those that failed, are parked or wait for a time, or else the others
+-- The next batch of inbox rows to search, newest first. A row without state waits forever (facts §1.3) and is searched
+-- as a waiting row. This CTE is prepended to having.sql and planned with it.
+-- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped
+-- $5 true: failed, parked or scheduled rows; false: all others
 , next AS MATERIALIZED (
     SELECT w.message_id AS id, w.stream_id, w.message_type::text, w.received_at AS at, w.error, w.event_data AS body, w.metadata, w.scope
     FROM inbox_rows AS w

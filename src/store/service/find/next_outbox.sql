@@ -1,7 +1,7 @@
 -- needs: wh_outbox
--- The next rows of the outbox to be searched, newest first: goes before `service/find/having.sql`, and is planned as a part of it.
--- $1 those before this id  $2 so many  $3 the text as a regular expression  $4 the same as JSON writes it
--- $5 those that failed, are parked or wait for a time, or else the others
+-- The next batch of outbox rows to search, newest first. This CTE is prepended to having.sql and planned with it.
+-- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped
+-- $5 true: failed, parked or scheduled rows; false: all others
 WITH next AS MATERIALIZED (
     SELECT w.message_id AS id, w.stream_id, w.message_type::text, w.created_at AS at, w.error, w.event_data AS body, w.metadata, w.scope
     FROM wh_outbox AS w

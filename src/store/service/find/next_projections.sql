@@ -1,8 +1,8 @@
 -- needs: wh_perspective_events
 -- with: service/shapes/events_*.sql
--- The next work of projections that failed, newest first, with its events: goes before `service/find/having.sql`, and is planned as a part
--- of it. What waits for the first time is found by its event.
--- $1 those before this id  $2 so many  $3 the text as a regular expression  $4 the same as JSON writes it
+-- The next batch of failed projection items to search, newest first, with their events. Items awaiting their first try
+-- are found through their event instead. This CTE is prepended to having.sql and planned with it.
+-- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped
 , next AS MATERIALIZED (
     SELECT w.event_work_id AS id, w.stream_id, w.perspective_name::text AS message_type, w.created_at AS at, w.error,
            jsonb_build_object('p', e.event_data) AS body, NULL::jsonb AS metadata, e.scope

@@ -1,10 +1,10 @@
 -- needs: wh_outbox
--- Waiting rows of these streams, in their order, as idx_outbox_stream_run has them where it exists. Those that wait to be
--- grouped wait for no other row, and block only where $3 says so (facts §6.16). "blocks": keeps later rows
--- from being claimed, "until" when; "due": may be claimed itself as far as its own schedule and lease go (facts §4).
--- $1 streams  $2 most rows  $3 rows that wait to be grouped block
+-- Lists the waiting rows of these streams in order, matching idx_outbox_stream_run if it exists. Rows waiting to be
+-- grouped never wait for another row, and block only if $3 is set (facts §6.16). "blocks" means that later rows cannot
+-- be claimed before "until". "due" means that the row's own schedule and lease allow a claim (facts §4).
+-- $1 streams  $2 row limit  $3 rows that wait to be grouped block
 SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
-       -- Rows of one moment do not wait for each other.
+       -- Rows created at the same instant do not wait for each other.
        rank() OVER (PARTITION BY line.stream_id ORDER BY line.created_at) AS place,
        NOT line.grouped AS waiting, line.later AS blocks, line.scheduled_for AS until, NOT line.later AND NOT line.leased AS due
 FROM (SELECT NULL::text AS coalesce_group) AS absent

@@ -1,7 +1,7 @@
 -- needs: wh_perspective_events
 -- Rows of these streams in the order of each perspective. Finished rows block too, where debug mode
 -- keeps them (facts §4).
--- $1 streams  $2 most rows
+-- $1 streams  $2 row limit
 SELECT line.message_id, line.stream_id, line.perspective_name,
        rank() OVER (PARTITION BY line.stream_id, line.perspective_name ORDER BY line.event_id) AS place,
        line.waiting, line.leased OR line.later AS blocks,

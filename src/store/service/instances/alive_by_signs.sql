@@ -1,8 +1,8 @@
 -- needs: wh_service_instances
--- The instances, and which of them are alive where the service has no function that tells (facts §1.7): a heartbeat within the
--- instance's own window, a session on this database named after the instance, or the session-level advisory lock that says so.
--- Every role sees the names of sessions. They and the locks come from the functions under pg_stat_activity and pg_locks: the
--- views join what is not asked for, and a new backend has to load all that they name.
+-- Lists the instances of a service that has no liveness function (facts §1.7). An instance is alive if it has a
+-- heartbeat within its own window, a session on this database named after it, or its session-level advisory lock. Every
+-- role can see session names. We call the functions behind pg_stat_activity and pg_locks, because the views join extra
+-- catalogs that a new backend would have to load.
 SELECT i.instance_id, i.host_name, i.started_at, i.last_heartbeat_at, i.liveness_window_seconds,
        i.last_heartbeat_at > now() - make_interval(secs => i.liveness_window_seconds)
        OR EXISTS (

@@ -1,7 +1,7 @@
--- Whether a client that is not of this program has done anything on this server lately, on whatever database: all share its
--- processors. Of a session that this role may not look into only the name is known, so that it counts as one that has. The
--- server's own workers have no user.
--- $1 for so many milliseconds
+-- Checks whether another program has recently used this server. All databases count, because they share its processors.
+-- A session that this role cannot inspect shows only its name, and counts as active. The server's own workers have no
+-- user.
+-- $1 how far back to look, in milliseconds
 SELECT count(*) > 0 AS others_work
 FROM pg_stat_get_activity(NULL) AS a
 WHERE a.application_name NOT LIKE 'whizbang-cli%'

@@ -1,5 +1,6 @@
 -- needs: wh_outbox
--- Outbox rows that are parked for ever and belong to a schedule; whether they must run at most once is judged by their metadata.
+-- Finds schedule occurrences that are parked forever in the outbox. The caller checks their metadata for an
+-- at-most-once guarantee.
 -- $1 limit  $2 rows that wait to be grouped block, too (facts §6.16)
 SELECT row.*
 FROM (SELECT NULL::text AS coalesce_group) AS absent

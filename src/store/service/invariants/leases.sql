@@ -1,5 +1,6 @@
 -- with: service/shapes/work.sql
--- Work rows whose lease is of an instance that is gone: one that still runs, or that nobody took over for 10 minutes.
+-- Finds work rows leased by an instance that is gone, if the lease is still valid or nobody has taken it over for 10
+-- minutes.
 -- $1 limit  $2 the instances that may hold leases
 SELECT w.id::text AS key,
        jsonb_build_object(

@@ -1,6 +1,7 @@
 -- needs: whizbang_operator
 -- with: service/shapes/work.sql
--- Work rows that are as a park of ours left them and past its end: by schedule and attempts nobody touched them since.
+-- Finds work rows still parked after the end of our park. Their schedule and attempts show that nobody has touched them
+-- since.
 -- $1 limit  $2 service
 SELECT DISTINCT ON (w.name, w.id)
        w.id::text AS key,

@@ -1,6 +1,6 @@
 -- needs: wh_perspective_events, wh_event_store
--- Waiting perspective events whose event is missing: leased again and again without an error (facts §4). The sink of
--- collective events is no projection of one.
+-- Finds waiting perspective events whose event is missing. They are leased repeatedly without an error (facts §4). The
+-- sink for collective events is excluded, because it does not project a single event.
 -- $1 limit
 SELECT w.event_work_id::text AS key,
        jsonb_build_object(

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, wh_inbox, wh_event_store
--- Recovered dead letters of the inbox whose row is gone, died not again, left no event, and is of a type that nobody handles:
--- the service deletes such rows (facts §6.11). Recovered less than 5 minutes ago it may still be on its way.
+-- Finds recovered inbox dead letters with no work row, no later death, no event and no handler for their type. The
+-- service deletes such rows (facts §6.11). Messages recovered in the last 5 minutes may still be in flight.
 -- $1 limit  $2 types that are handled
 SELECT d.source_id::text AS key,
        jsonb_build_object(

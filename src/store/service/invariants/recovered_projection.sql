@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, wh_perspective_events, wh_perspective_cursors, wh_event_store
--- Recovered dead letters of projections whose row is gone and died not again, while the cursor did nothing since that could
--- have been it. Recovered less than 5 minutes ago it may still be on its way. The sink of collective events keeps no cursor.
+-- Finds recovered projection dead letters with no work row, no later death and no cursor activity that could account
+-- for them. Those recovered in the last 5 minutes may still be in flight. The sink for collective events has no cursor.
 -- $1 limit
 SELECT d.source_id::text AS key,
        jsonb_build_object(

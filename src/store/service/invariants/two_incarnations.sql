@@ -1,6 +1,7 @@
 -- needs: wh_dead_letters
--- Messages that the service may still run from several dead letters. One that is held for good runs only where somebody replays
--- it, who is told of the others; the service itself holds the older ones so since October 2026 (facts §1.9).
+-- Finds messages that the service could still run from more than one dead letter. A permanently held one runs only
+-- through a replay, which warns about the others. Since October 2026 the service holds older ones that way itself
+-- (facts §1.9).
 -- $1 limit
 SELECT d.source_id::text AS key,
        jsonb_build_object(

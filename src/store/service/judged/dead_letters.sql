@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
 -- with: service/dead_letters/passing.sql
--- What the program judges dead letters by, each case once; `key` is what passing.sql knows it by.
+-- Lists the distinct cases of dead letters for the program to judge. `key` identifies a case in passing.sql.
 SELECT concat(md5(c.error), ' ', c.failure_reason, ' ', c.attempts, ' ', c.message_type) AS key, c.*
 FROM (
     SELECT left(d.error_text, 4000) AS error, d.failure_reason, d.attempts_when_dlq AS attempts,

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- The dead letters of some messages. The index of sources begins with the table, so the tables are named.
+-- Reads the dead letters of some messages. The source tables are listed because the index starts with that column.
 -- $1 messages
 SELECT d.source_table, d.source_id AS message_id, d.dead_letter_id, left(d.error_text, 4000) AS error_text,
        d.attempts_when_dlq AS attempts

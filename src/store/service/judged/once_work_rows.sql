@@ -1,6 +1,6 @@
 -- with: service/work_rows/passing_*.sql
--- The rows of one work table that belong to a schedule and are parked for ever, with the key of their case: whether they may
--- run once only is judged by their metadata.
+-- Lists one work table's schedule occurrences that are parked forever, with their case keys. The caller checks their
+-- metadata for an at-most-once guarantee.
 SELECT concat(md5(left(p.error, 4000)), ' ', p.failure_reason, ' ', p.tries, ' ',
               coalesce(p.message_type, p.perspective_name)) AS key,
        p.message_id AS id, p.source_table, p.metadata

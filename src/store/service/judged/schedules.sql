@@ -1,5 +1,6 @@
 -- needs: wh_dead_letters
--- Of these dead letters those that belong to a schedule, with what tells whether they may run once only.
+-- Finds which of these dead letters belong to a schedule. The caller checks their metadata for an at-most-once
+-- guarantee.
 -- $1 ids
 SELECT d.dead_letter_id AS id, jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
 FROM wh_dead_letters AS d

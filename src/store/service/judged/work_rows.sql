@@ -1,5 +1,5 @@
 -- with: service/work_rows/passing_*.sql
--- What the program judges the rows of one work table by, each case once; `key` is what passing_*.sql knows it by.
+-- Lists the distinct cases of one work table for the program to judge. `key` identifies a case in passing_*.sql.
 SELECT concat(md5(c.error), ' ', c.failure_reason, ' ', c.attempts, ' ', c.message_type) AS key, c.*
 FROM (
     SELECT left(p.error, 4000) AS error, p.failure_reason, p.tries AS attempts,

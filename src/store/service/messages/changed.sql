@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Whether there is anything for operations.sql to find of a message that is not dead: a row if so.
+-- Returns a row if operations.sql has anything to find for a message without dead letters.
 -- $1 message
 SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = $1 OR (i.named = ($1)::text AND i.message_id IS NULL)
 UNION ALL

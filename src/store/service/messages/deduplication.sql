@@ -1,6 +1,6 @@
 -- needs: wh_message_deduplication
--- Whether the service saw the message arrive, and how often where the schema counts it. One of the sightings.
--- $1 the event, the message, others
+-- Whether the service saw the message arrive, and how often if the schema counts that. See sightings.rs.
+-- $1 ids: the event, the message, then any others
 SELECT 'deduplication' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, NULL::text AS name,
        row.first_seen_at AS started_at, NULL::timestamptz AS ended_at, NULL::bigint AS number,
        NULL::int AS version, NULL::int AS flags, NULL::boolean AS has_body, NULL::int AS status,

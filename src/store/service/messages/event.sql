@@ -1,6 +1,7 @@
 -- with: service/shapes/events_*.sql
--- An event, and whether its body is there. One of the sightings, which have the same columns and are asked for together.
--- $1 the event, the message, others
+-- Reads an event and whether its body exists. All queries of sightings.rs return the same columns and are sent in one
+-- batch.
+-- $1 ids: the event, the message, then any others
 SELECT 'event' AS source, e.event_id AS id, e.stream_id AS stream_id, e.event_type::text AS name,
        e.created_at AS started_at, NULL::timestamptz AS ended_at, e.commit_sequence AS number,
        e.version AS version, e.flags AS flags, e.event_data IS NOT NULL AS has_body, NULL::int AS status,

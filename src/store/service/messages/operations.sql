@@ -1,8 +1,7 @@
 -- needs: whizbang_operator
--- What operations of this service did to some messages and dead letters, and what they came to that only name them: those
--- that failed as a whole, and those that found no row (flags: 1); the edit that made a message is among them. One of the
--- sightings.
--- $1 the event, the message, others  $2 dead letters  $3 service
+-- Lists this service's operations on some messages and dead letters, including the edit that created a message. It also
+-- lists operations that only named them: those that failed entirely or found no row (flags: 1). See sightings.rs.
+-- $1 ids: the event, the message, then any others  $2 dead letters  $3 service
 SELECT 'operation' AS source, o.operation_id AS id, NULL::uuid AS stream_id, o.action AS name,
        o.started_at, NULL::timestamptz AS ended_at, i.ordinal::bigint AS number, NULL::int AS version,
        (i.message_id IS NULL)::int AS flags, NULL::boolean AS has_body, NULL::int AS status, NULL::int AS count, i.message AS error, i.dead_letter_id, ARRAY[i.result, o.actor, o.reason, o.ticket] AS words

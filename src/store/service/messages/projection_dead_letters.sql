@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- The projections' dead letters that are about an event, by the index of streams.
+-- Finds the projection dead letters of an event, using the stream index.
 -- $1 stream  $2 event
 SELECT DISTINCT d.source_id AS id
 FROM wh_dead_letters AS d

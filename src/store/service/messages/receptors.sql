@@ -1,7 +1,7 @@
 -- needs: wh_receptor_processing.event_id
--- What receptors did with an event. No index serves this, so it is read only while the table is small (see
--- unsearched.sql). One of the sightings.
--- $1 the event, the message, others
+-- Reads what receptors did with an event, for sightings.rs. There is no index, so it runs only while the table is small
+-- (see unsearched.sql).
+-- $1 ids: the event, the message, then any others
 SELECT 'receptor' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, r.receptor_name::text AS name,
        r.started_at, r.completed_at AS ended_at, NULL::bigint AS number, NULL::int AS version,
        NULL::int AS flags, NULL::boolean AS has_body, r.status::int AS status, r.attempts AS count,

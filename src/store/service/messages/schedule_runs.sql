@@ -1,7 +1,7 @@
 -- needs: wh_schedule_runs
--- The runs of which a message is the occurrence. No index serves this, so it is read only while the table is small (see
--- unsearched.sql). One of the sightings.
--- $1 the event, the message, others
+-- Finds the schedule runs of an occurrence, for sightings.rs. There is no index, so it runs only while the table is
+-- small (see unsearched.sql).
+-- $1 ids: the event, the message, then any others
 SELECT 'run' AS source, r.schedule_id AS id, NULL::uuid AS stream_id, NULL::text AS name,
        r.fired_at AS started_at, NULL::timestamptz AS ended_at, r.run_id AS number, NULL::int AS version,
        NULL::int AS flags, NULL::boolean AS has_body, r.status::int AS status, NULL::int AS count,

@@ -1,4 +1,4 @@
-//! What the tables besides work rows and dead letters know of a message, as far as the schema has them.
+//! Finds traces of a message outside the work tables and dead letters, in whichever tables the schema has.
 
 use sqlx::FromRow;
 use sqlx::postgres::PgRow;
@@ -15,7 +15,7 @@ use crate::store::postgres::read::{ReadTx, read, statement};
 
 const DOING: &str = "look for the message";
 
-/// A row of any of the statements; what it has decides its source.
+/// The row type shared by all sighting queries. The meaning of the fields depends on `source`.
 #[derive(FromRow)]
 struct Sighting {
     source: String,
@@ -35,7 +35,7 @@ struct Sighting {
     words: Option<Vec<Option<String>>>,
 }
 
-/// The questions of [`sightings`], to be asked together with others. `ids`: the event, the message, others.
+/// The queries behind [`sightings`], for batching. `ids` holds the event id, the message id, then any others.
 pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Inline; 5] {
     let of = |table, sql| Inline::new(if tx.capabilities().table(table) { sql } else { "" }).ids(ids);
     [
@@ -50,16 +50,13 @@ pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Inline; 5] {
     ]
 }
 
-/// Asks for a row if an operation of ours ever was about the message.
+/// A query that returns a row if any of our operations involved the message.
 pub(super) fn ask_changed(tx: &ReadTx<'_>, id: Uuid) -> Inline {
     let readable = tx.capabilities().operations_readable;
     Inline::new(if readable { sql!("service/messages/changed.sql") } else { "" }).id(id)
 }
 
-/// Adds the answers to [`ask`] and [`ask_changed`] about a message without dead letters.
-///
-/// # Errors
-/// What cannot be read; what the database runs into.
+/// Adds the results of [`ask`] and [`ask_changed`] for a message without dead letters.
 pub(super) async fn answered(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,
@@ -74,11 +71,8 @@ pub(super) async fn answered(
     Ok(())
 }
 
-/// Adds the event, the deduplication, the receptors, the runs of schedules, and what operations of ours did to the
-/// message and its dead letters. `id` is what the message was found by.
-///
-/// # Errors
-/// What the database runs into.
+/// Adds the event, deduplication, receptors, schedule runs, and our operations on the message and its dead letters.
+/// `id` is the id that was looked up.
 pub(super) async fn sightings(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uuid) -> Result<()> {
     let ids = vec![trace.event_id().unwrap_or(trace.message_id), trace.message_id, id];
     let seen = tx.batch(DOING, ask(tx, &ids)).await?;
@@ -95,7 +89,7 @@ fn add_all(trace: &mut MessageTrace, seen: &[Vec<PgRow>]) -> Result<()> {
     Ok(())
 }
 
-/// Puts what was found in order, and says what could not be looked for.
+/// Sorts the results and notes what could not be searched.
 fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
     if !tx.capabilities().operations_readable && tx.capabilities().operator_schema {
         let told = "our own operations are not shown: this role may not read them";
@@ -105,11 +99,8 @@ fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
     trace.runs.sort_by_key(|run| run.run_id);
 }
 
-/// Adds what operations of ours did to some messages (the first id is that of the event, which is passed over) and to
-/// the dead letters of the trace, where this role may read it.
-///
-/// # Errors
-/// What the database runs into.
+/// Adds our operations on these messages and on the trace's dead letters, if this role may read them. The first id is
+/// the event's and is skipped.
 pub(super) async fn of_messages(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: Vec<Uuid>) -> Result<()> {
     if !tx.capabilities().operations_readable {
         return Ok(());
@@ -120,7 +111,7 @@ pub(super) async fn of_messages(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, i
         .bind(dead)
         .bind(tx.capabilities().service.clone());
     tx.rows(DOING, find).await?.into_iter().for_each(|sighting| add(trace, sighting));
-    // Each operation once: two searches may find the same.
+    // Two searches may find the same operation.
     trace.operations.sort_by_key(|item| (item.started_at, item.operation_id, item.ordinal));
     trace.operations.dedup_by_key(|item| (item.operation_id, item.ordinal));
     Ok(())

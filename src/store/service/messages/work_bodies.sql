@@ -1,5 +1,5 @@
 -- needs: wh_outbox.event_data, wh_inbox.event_data
--- The body of a message that waits, as it is stored.
+-- Reads the stored body of a waiting message.
 -- $1 message
 SELECT w.message_id AS id, w.event_data::text AS body, w.metadata::text AS metadata, w.scope::text AS scope
 FROM wh_outbox AS w WHERE w.message_id = $1

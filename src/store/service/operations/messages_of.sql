@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- The messages that an operation was about, or that operations know a dead letter of, which may be deleted since.
+-- Finds messages in our record by operation or by dead letter, even if the dead letter has since been deleted.
 -- $1 operation or dead letter  $2 limit
 SELECT i.message_id AS id
 FROM whizbang_operator.items AS i

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- Which of some ids are streams that dead letters are of, by the index of streams.
+-- Finds which ids are streams with dead letters, using the stream index.
 -- $1 ids
 SELECT named.id, NULL::uuid AS related, NULL::text AS name
 FROM unnest($1::uuid[]) AS named (id)

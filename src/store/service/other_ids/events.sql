@@ -1,5 +1,5 @@
 -- needs: wh_event_store, wh_perspective_events
--- Which of some ids are events, with the work rows that projections have of each.
+-- Finds which ids are events, with the projection work rows of each.
 -- $1 ids
 SELECT e.event_id AS id, w.event_work_id AS related, w.perspective_name::text AS name
 FROM wh_event_store AS e

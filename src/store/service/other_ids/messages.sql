@@ -1,5 +1,5 @@
 -- needs: wh_inbox, wh_outbox, wh_perspective_events
--- Which of some ids are those of work rows, and in which table.
+-- Finds which ids are work rows, and in which table.
 -- $1 ids
 SELECT o.message_id AS id, NULL::uuid AS related, 'wh_outbox' AS name FROM wh_outbox AS o WHERE o.message_id = ANY ($1)
 UNION ALL

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Which of some ids are those of operations of ours.
+-- Finds which ids are operations.
 -- $1 ids
 SELECT o.operation_id AS id, NULL::uuid AS related, NULL::text AS name
 FROM whizbang_operator.operations AS o

@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- Which of some ids operations of this service were about, as dead letters or messages, and the message of each. The
--- service deletes both when they are done with (facts §6.11).
+-- Finds which ids appear as dead letters or messages in this service's operations, with the message of each. The
+-- service deletes both once they are finished (facts §6.11).
 -- $1 ids  $2 service
 SELECT named.id, i.message_id AS related, NULL::text AS name
 FROM unnest($1::uuid[]) AS named (id)

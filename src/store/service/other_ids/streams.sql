@@ -1,5 +1,5 @@
 -- needs: wh_active_streams, wh_event_store, wh_outbox, wh_perspective_events
--- Which of some ids are streams, by stream indexes only.
+-- Finds which ids are streams, using only stream indexes.
 -- $1 ids
 SELECT named.id, NULL::uuid AS related, NULL::text AS name
 FROM unnest($1::uuid[]) AS named (id)

@@ -1,7 +1,7 @@
 -- needs: whizbang_operator
--- Messages whose schedule was set last, as far as our records know, by a park: that park. Whatever set a
--- schedule, or moved the row away or back, ends the park before it; what was undone is as if it had never been. What
--- comes back from the broker's dead letters is in the inbox.
+-- Finds each message's park, if our record shows it as the last change to the schedule. Any operation that sets the
+-- schedule, or moves the row away or back, ends an earlier park. Undone operations are ignored. Broker dead letters
+-- return to the inbox.
 -- $1 message ids  $2 service
 SELECT latest.message_id, latest.source_table, latest.operation_id, latest.actor, latest.reason, latest.started_at,
     (latest.before ->> 'scheduled_for')::timestamptz AS scheduled_before,
@@ -24,7 +24,7 @@ FROM (
           WHERE u.action = 'undo' AND u.parameters ->> 'operation' = i.operation_id::text AND back.result = 'done'
           LIMIT 1
       ) IS NULL
-    -- What was planned first may have been done last.
+    -- Operations may finish in a different order than they were planned.
     ORDER BY i.message_id, place.source_table, o.settled_at DESC NULLS FIRST, o.operation_id DESC
 ) AS latest
 WHERE latest.action = 'park'

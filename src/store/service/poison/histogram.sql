@@ -1,6 +1,6 @@
 -- with: service/work_rows/passing_*.sql
--- Failed rows of one work table, counted by what $18 says.
--- $18 what to group by  $19 bounds of the groups of age  $20 group by error texts as well  $21 their length
+-- Counts the failed rows of one work table by the attribute in $18.
+-- $18 what to group by  $19 age bucket bounds  $20 group by error texts as well  $21 their length
 SELECT row.key, row.error, count(*) AS count, min(row.created_at) AS oldest, max(row.created_at) AS newest
 FROM (
     SELECT

@@ -1,8 +1,7 @@
 -- with: service/work_rows/passing_*.sql
--- Poison candidates of one work table: most tries first, then oldest.
--- A partial index on attempts above 5 serves it, for the least attempts are known when the statement is planned.
--- Long texts are cut only for the rows that are left.
--- $18 $19 time and id of the last row shown  $20 tables of which a row with the same tries, time and id is still to come
+-- Lists the poison candidates of one work table: most tries first, then oldest. It can use a partial index on attempts
+-- above 5, because the minimum is known at planning time. Long texts are truncated only for the rows returned.
+-- $18 $19 time and id of the last row shown  $20 tables in which a row with the same tries, time and id is still to come
 -- $21 limit  $22 length of the error text  $23 tries of the last row shown
 SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_type, row.destination,
        row.handler_name, row.perspective_name, row.event_id, row.status, row.attempts, row.failures,

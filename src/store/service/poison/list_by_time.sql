@@ -1,6 +1,7 @@
 -- with: service/work_rows/passing_*.sql
--- Poison candidates of one work table, newest or oldest first. Long texts are cut only for the rows that are left.
--- $18 $19 time and id of the last row shown  $20 tables of which a row with the same is still to come
+-- Lists the poison candidates of one work table, newest or oldest first. Long texts are truncated only for the rows
+-- returned.
+-- $18 $19 time and id of the last row shown  $20 tables in which a row with the same time and id is still to come
 -- $21 limit  $22 length of the error text  $23 newest first
 SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_type, row.destination,
        row.handler_name, row.perspective_name, row.event_id, row.status, row.attempts, row.failures,
@@ -14,7 +15,7 @@ FROM (
        OR CASE WHEN $23 THEN (p.created_at, p.message_id) < ($18::timestamptz, $19)
                ELSE (p.created_at, p.message_id) > ($18, $19) END
        OR (p.created_at, p.message_id) = ($18, $19) AND p.source_table = ANY ($20::text[])
-    -- The order is known when the statement is planned: what it leaves out is a constant then, and no sort.
+    -- The direction is known at planning time, so the unused keys become constants and need no sorting.
     ORDER BY CASE WHEN $23 THEN p.created_at END DESC, CASE WHEN $23 THEN p.message_id END DESC,
              p.created_at, p.message_id
     LIMIT $21

@@ -1,7 +1,6 @@
--- Which privileges each verb needs in this database, and whether the role of the session has them. From
--- the catalog alone. What is not there (a table of another era) is left out.
--- What the functions of the service touch is read from their text, for they change with every release and run with the
--- rights of whoever calls them.
+-- Lists the privileges that each verb needs and whether the session's role has them, using only the catalog. Missing
+-- objects, such as tables of another era, are omitted. The service's functions run with the caller's rights and change
+-- with every release, so we read their source to see what they touch.
 -- $1 schema of the service  $2 whether it shares the tables of public (era B)
 -- $3 verbs  $4 kinds (table, function)  $5 names  $6 privileges: one entry each
 WITH RECURSIVE need AS (
@@ -18,11 +17,11 @@ WITH RECURSIVE need AS (
     JOIN pg_class AS c ON c.relnamespace = home.oid
     WHERE c.relkind IN ('r', 'p', 'v', 'S')
       AND (c.relname LIKE 'wh\_%' OR home.nspname = 'whizbang_operator')
-      -- Of public, only what the service has no table of its own for.
+      -- Use a table in public only if the service lacks its own.
     ORDER BY home.nspname = 'whizbang_operator', c.relname, home.own DESC
 ), routine AS (
     SELECT p.oid, p.proname::text AS name, home.nspname::text AS schema, p.prorettype = 'trigger'::regtype AS is_trigger,
-           -- Whoever calls a function of ours that has rights of its own needs no others.
+           -- Calling one of our SECURITY DEFINER functions needs no further privileges.
            CASE WHEN p.prosecdef THEN '' ELSE p.prosrc END AS source
     FROM home
     JOIN pg_proc AS p ON p.pronamespace = home.oid
@@ -32,13 +31,13 @@ WITH RECURSIVE need AS (
     SELECT need.verb, f.oid
     FROM need JOIN routine AS f ON need.kind = 'function' AND f.name = need.name
     UNION
-    -- What a trigger does is done with the same rights.
+    -- Triggers run with the caller's rights.
     SELECT need.verb, t.tgfoid
     FROM need
     JOIN relation AS r ON need.kind = 'table' AND r.name = need.name AND NOT r.ours
     JOIN pg_trigger AS t ON t.tgrelid = r.oid AND NOT t.tgisinternal
     UNION
-    -- Who reads a view calls its functions.
+    -- Reading a view calls its functions.
     SELECT 'read', f.oid
     FROM relation AS r
     JOIN pg_rewrite AS w ON w.ev_class = r.oid
@@ -70,7 +69,7 @@ WITH RECURSIVE need AS (
         ('UPDATE', 'insert\s+into\s+', '[^\x3b]*\mdo\s+update\M'),
         ('UPDATE', 'update\s+', ''),
         ('DELETE', 'delete\s+from\s+', ''),
-        -- Who may not update may not lock. \x3b is the end of a statement.
+        -- Locking requires UPDATE. \x3b is the semicolon that ends a statement.
         ('UPDATE', '(from|join)\s+', '[^\x3b]*\mfor\s+(no\s+key\s+)?(key\s+)?(update|share)\M'),
         ('USAGE', '''', '')
     ) AS way (privilege, before, after) ON r.is_sequence = (way.privilege = 'USAGE')

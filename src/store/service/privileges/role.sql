@@ -1,2 +1,2 @@
--- Who is connected: the role that lacks something.
+-- The current role, to name in suggested GRANT statements.
 SELECT current_user::text AS role

@@ -1,7 +1,7 @@
 -- needs: wh_dead_letters
--- Which messages the ids name, as those of dead letters or as their own, with every source table from which the same work
--- can run. Goes before every statement that says `with: service/replay/asked.sql`, and is planned as a part of it. The source tables
--- are named because the index on (source_table, source_id, ..) begins with them.
+-- Resolves dead letter or message ids to messages, with every source table from which the same work can run. This CTE
+-- is prepended to statements that name it in their `with:` header, and is planned with them. The source tables are
+-- listed because the index on (source_table, source_id, ..) starts with that column.
 -- $1 ids
 WITH exact AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_table, d.source_id FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($1)

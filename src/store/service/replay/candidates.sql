@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters
 -- with: service/replay/asked.sql
--- All dead letters of the messages that the ids name. By the index they are looked up one by one, for joined the table is
--- read through for some thousands of them; where there is no index it has to be.
--- Without their error texts, which are large and which few are asked for (error_texts.sql).
+-- Reads all dead letters of the requested messages. With an index they are looked up one by one, because a join would
+-- scan the table for a few thousand ids. Without one, the scan is unavoidable. Error texts are large and rarely needed,
+-- so error_texts.sql reads them separately.
 -- $2 there is an index on the source
 SELECT d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
        d.failure_reason, NULL::text AS error_text, d.attempts_when_dlq AS attempts,

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- Which of these dead letters another schema has too, unrecovered. Bare names are that schema's.
+-- Finds unrecovered copies of these dead letters in another schema. Unqualified names refer to that schema.
 -- $1 dead letters
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d

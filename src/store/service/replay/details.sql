@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters, wh_outbox, wh_inbox, wh_perspective_events, wh_event_store, wh_message_deduplication, wh_perspective_cursors
 -- with: service/replay/records*.sql
--- What the rows and their surroundings say, one row a dead letter. Columns that some eras lack are named
--- without their table: where the table has no such column, the name finds the null in "absent". OFFSET keeps the planner
--- from reading whole tables for some thousands of rows, which it would rather join.
+-- Reads the facts needed to judge a replay, one row per dead letter. Columns that some eras lack are unqualified, so
+-- they fall back to the nulls in "absent". OFFSET keeps the planner from choosing joins that scan whole tables for a
+-- few thousand rows.
 -- $1 dead letters  $2 the operation of each before-image  $3 its ordinal  $4 the event of each projection item
 SELECT
     d.dead_letter_id,
@@ -11,7 +11,7 @@ SELECT
         WHEN body.kind = 'null' THEN 'null'
         ELSE 'whole'
     END AS body,
-    -- Taken apart only where the word is found at all; by the rules of "C", which are the quickest to look by.
+    -- Unpack the metadata only if it contains the word. The "C" collation is the fastest to search with.
     CASE
         WHEN concat(d.metadata, d.envelope -> 'metadata', image.before -> 'metadata') COLLATE "C" ILIKE '%scheduleid%' THEN (
             SELECT coalesce(jsonb_object_agg(pair.key, pair.value), '{}')
@@ -25,12 +25,12 @@ SELECT
     END AS schedule,
     CASE
         WHEN length(d.message_type) > 500 AND d.source_table <> 'wh_perspective_events' THEN 'message_type'
-        -- The type of the envelope is made of that of the message and 64 characters (replayed.sql).
+        -- The envelope type is the message type plus 64 characters (replayed.sql).
         WHEN length(d.message_type) > 500 - 64 AND d.source_table = 'wh_outbox' AND image.before IS NULL THEN 'envelope_type'
         WHEN length(d.destination) > 500 AND d.source_table = 'wh_outbox' THEN 'destination'
         WHEN length(d.perspective_name) > 200 AND d.source_table = 'wh_perspective_events' THEN 'perspective_name'
     END AS too_long,
-    -- As values: EXISTS may be answered by reading the whole table first.
+    -- Use scalar subqueries, because EXISTS may scan the whole table first.
     CASE
         WHEN d.source_table = 'wh_outbox' THEN (SELECT w.message_id FROM wh_outbox AS w WHERE w.message_id = d.source_id)
         WHEN d.source_table IN ('wh_inbox', 'broker') THEN (SELECT w.message_id FROM wh_inbox AS w WHERE w.message_id = d.source_id)

@@ -1,4 +1,4 @@
--- Which other schemas may be asked about these messages, and what each has that this role may read.
+-- Lists the other schemas that may know these messages, and what this role can read in each.
 -- $1 the other services  $2 whether public may hold dead letters that are not this service's own
 SELECT
     n.nspname::text AS schema,

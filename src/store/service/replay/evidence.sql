@@ -1,7 +1,6 @@
 -- needs: wh_dead_letters, wh_service_instances, wh_message_deduplication, wh_event_store
 -- with: service/replay/records*.sql
--- What tells whose these dead letters are (facts §0), one row each. The event of a projection item is named
--- in its envelope.
+-- Reads evidence of which service owns each dead letter (facts §0). A projection item's envelope names its event.
 -- $1 dead letters
 SELECT
     d.dead_letter_id,
@@ -11,7 +10,7 @@ SELECT
     EXISTS (
         SELECT FROM wh_service_instances AS i WHERE i.instance_id = d.dead_lettered_by
     ) AS mover_here,
-    -- As values: EXISTS may be answered by reading the whole table first.
+    -- Use scalar subqueries, because EXISTS may scan the whole table first.
     (
         SELECT m.message_id FROM wh_message_deduplication AS m
         WHERE m.message_id = d.source_id AND d.source_table IN ('wh_inbox', 'broker')

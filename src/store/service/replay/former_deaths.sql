@@ -1,6 +1,5 @@
 -- needs: whizbang_operator, wh_dead_letters
--- Dead letters of these messages that we replayed and the service has deleted since (facts §6.11), as their
--- before-images tell.
+-- Reads from our before-images the dead letters that we replayed and the service has since deleted (facts §6.11).
 -- $1 messages  $2 service  $3 length of the error text
 SELECT i.message_id, i.before ->> 'source_table' AS source_table, i.before ->> 'generation' AS generation,
        left(i.before ->> 'error_text', $3) AS error_text,

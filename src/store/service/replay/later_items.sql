@@ -1,5 +1,5 @@
 -- needs: wh_perspective_events, wh_dead_letters
--- Whether a live instance works on a later item of the projection now, or one waits, for dead projection items.
+-- For each dead projection item, checks whether a later item is waiting or being processed by a live instance.
 -- $1 dead letters  $2 their events  $3 instances that are alive
 SELECT
     d.dead_letter_id,

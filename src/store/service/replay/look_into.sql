@@ -1,4 +1,4 @@
--- Points bare names at one schema for the statements that follow, and gives the path from before.
+-- Points the search_path at one schema for the following statements, and returns the previous path.
 -- $1 schema
 SELECT
     current_setting('search_path') AS path,

@@ -1,15 +1,16 @@
 -- needs: wh_outbox, wh_dead_letters, wh_event_store
--- What waits around outbox messages in their streams, and whether later events still do. The version digit of a UUID is
--- the 15th character. All streams are looked at together, for without idx_outbox_stream_run that takes a scan; what waits
--- for coalescing is not in that index, but is scheduled, so that idx_outbox_scheduled_for finds it.
--- $1 dead letters  $2 instances that are alive  $3 it is a scan  $4 their streams
+-- Finds the waiting rows around outbox messages in their streams, and whether later events are still waiting. All
+-- streams are read together, because without idx_outbox_stream_run this takes a scan. Rows awaiting coalescing are not
+-- in that index, but they are scheduled, so idx_outbox_scheduled_for finds them. A UUID's version digit is its 15th
+-- character.
+-- $1 dead letters  $2 instances that are alive  $3 scan instead of using the index  $4 their streams
 WITH dead AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_id, d.stream_id
     FROM wh_dead_letters AS d
     WHERE d.dead_letter_id = ANY ($1) AND d.source_table = 'wh_outbox'
 ), waiting AS MATERIALIZED (
     SELECT row.*,
-           -- As a value here and below: EXISTS may be answered by reading the whole table first.
+           -- Use scalar subqueries here and below, because EXISTS may scan the whole table first.
            NOT row.is_event AND (SELECT e.event_id FROM wh_event_store AS e WHERE e.event_id = row.message_id) IS NULL AS no_event
     FROM (SELECT NULL::text AS coalesce_group, NULL::bigint AS emission_position) AS absent
     CROSS JOIN LATERAL (
@@ -22,7 +23,7 @@ WITH dead AS MATERIALIZED (
         ) AS w
         WHERE NOT $3
         UNION ALL
-        -- The scan. Told from the others by their streams first, for the other columns come late in a row.
+        -- The scan tests the stream first, because the other columns are stored late in the row.
         SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, emission_position
         FROM wh_outbox AS w
         WHERE $3 AND w.stream_id = ANY ($4)
@@ -34,8 +35,8 @@ WITH dead AS MATERIALIZED (
           AND w.processed_at IS NULL AND w.scheduled_for IS NOT NULL AND coalesce_group IS NOT NULL
     ) AS row
 ), line AS (
-    -- Where positions are stored: the waiting rows and the dead letters of each stream in the order of their ids, each with how
-    -- many waiting rows are behind it.
+    -- For schemas with positions: each stream's waiting rows and dead letters in id order, with the number of waiting
+    -- rows behind each.
     SELECT row.id, row.stream_id, row.waits,
            count(*) FILTER (WHERE row.waits) OVER (PARTITION BY row.stream_id ORDER BY row.id DESC) AS behind
     FROM (

@@ -1,5 +1,6 @@
 -- needs: whizbang_operator
--- Our own records: goes before every statement that says `with: service/replay/records*.sql`, and is planned as a part of it.
+-- Exposes our own record. This CTE is prepended to statements that name it in their `with:` header, and is planned with
+-- them.
 WITH items AS NOT MATERIALIZED (
     SELECT * FROM whizbang_operator.items
 ), operations AS NOT MATERIALIZED (

@@ -1,4 +1,4 @@
--- As records.sql, where there is no schema of ours yet: nothing was recorded.
+-- An empty stand-in for records.sql, used before our schema exists.
 WITH items AS (
     SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id, NULL::text AS result,
            NULL::jsonb AS before

@@ -1,5 +1,5 @@
 -- needs: wh_service_instances, wh_message_deduplication, wh_event_store
--- What another service knows of these dead letters. Bare names are that service's.
+-- Finds traces of these dead letters in another service. Unqualified names refer to that service's schema.
 -- $1 dead letters  $2 who moved each  $3 its message, in the inbox  $4 its event
 SELECT
     asked.dead_letter_id,

@@ -1,3 +1,3 @@
 -- needs: function ring_doorbells
--- Sends what is queued, whoever queued it. Once is enough: what is queued from here on, others send.
+-- Sends all queued notifications, whoever queued them. One call is enough, because others send those queued later.
 SELECT ring_doorbells(10000)

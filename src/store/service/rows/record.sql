@@ -1,7 +1,7 @@
 -- needs: whizbang_operator
 -- tables: wh_outbox, wh_inbox, wh_perspective_events
--- Keeps work rows as they are, as the before-images of items. As JSON, a scope that is JSON null and none at all look the same:
--- json_nulls tells them apart.
+-- Records work rows as the before-images of items. A JSON null scope and an SQL NULL look the same in JSON, so
+-- json_nulls distinguishes them.
 -- $1 operation  $2 ordinals of the items  $3 keys  $4 name of the table
 INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, stream_id, before)
 SELECT $1, row.ordinal, row.id::text, $4, row.id, row.stream_id, row.image

@@ -1,4 +1,4 @@
--- Begins what is taken back at once, whatever comes of it: a query of the configuration within a transaction of ours. It
--- can change nothing, and what it runs into ends with it.
+-- Opens a read-only savepoint for a configured query. It is always rolled back, so the query can neither change
+-- anything nor abort our transaction.
 SAVEPOINT within;
 SET LOCAL transaction_read_only = on

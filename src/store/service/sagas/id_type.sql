@@ -1,3 +1,2 @@
--- The type of the column saga_id of a configured query, which takes the place of the one in parentheses; none of its
--- rows is read.
+-- Finds the type of saga_id without reading any rows. The configured query replaces the placeholder subquery.
 SELECT pg_typeof((SELECT q.saga_id FROM (SELECT NULL AS saga_id) AS q LIMIT 0))::text AS name

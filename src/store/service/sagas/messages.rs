@@ -12,39 +12,29 @@ use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// Most messages and most events that are shown of one saga.
+/// The maximum number of messages, and of events, shown per saga.
 const MOST: i64 = 500;
 
-/// What is known of a saga's messages.
 #[derive(Debug, Default)]
 pub struct SagaMessages {
     /// Work rows and dead letters, by stream and table.
     pub entries: Vec<Entry>,
-    /// Events.
     pub events: Vec<Event>,
-    /// Whether these are all of its work rows and dead letters.
+    /// Whether `entries` is complete.
     pub whole: bool,
-    /// What was not looked at, a sentence each.
+    /// One sentence for each thing that was not searched.
     pub left_out: Vec<String>,
 }
 
-/// An event.
 #[derive(Clone, Debug, FromRow)]
 pub struct Event {
-    /// Its id.
     pub event_id: Uuid,
-    /// Its type.
     pub event_type: String,
     /// Its place in the stream.
     pub version: Option<i64>,
-    /// When it was stored.
     pub created_at: Instant,
 }
 
-/// The messages of a saga.
-///
-/// # Errors
-/// What the database runs into.
 pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result<SagaMessages> {
     let mut found = SagaMessages { whole: true, ..SagaMessages::default() };
     let (streams, ids, path) = match messages {

@@ -1,7 +1,7 @@
 -- needs: wh_event_store, wh_event_body
--- Stored events in the shape that statements are written for, each with its body: from its own table or, while the service
--- still moves the bodies there, from the event itself. Columns that some eras lack are named without their table: where it
--- has none, the names find the nulls in "absent".
+-- Presents stored events with their bodies in the shape that statements expect. A body comes from the body table or,
+-- while the service is still migrating bodies, from the event itself. Columns that some eras lack are unqualified, so
+-- they fall back to the nulls in "absent".
 WITH events AS NOT MATERIALIZED (
     SELECT event.*
     FROM (

@@ -1,6 +1,6 @@
 -- needs: wh_event_store
 -- lacks: wh_event_body
--- Stored events where each keeps its body itself; see events_apart.sql.
+-- Like events_apart.sql, for schemas that store the body in the event's row.
 WITH events AS NOT MATERIALIZED (
     SELECT event.*
     FROM (

@@ -1,6 +1,6 @@
 -- needs: wh_inbox, wh_inbox_state
--- The inbox in the shape that statements are written for. `inbox_states`: how the rows stand, which is all that many
--- statements need. `inbox_rows`: the rows with that; one whose state is missing counts as never tried.
+-- Presents a split inbox in the shape that statements expect. `inbox_states` has only the work state, which is enough
+-- for many statements. `inbox_rows` has rows with their state. A row without state counts as never tried.
 WITH inbox_states AS NOT MATERIALIZED (
     SELECT s.* FROM wh_inbox_state AS s
 ), inbox_rows AS NOT MATERIALIZED (

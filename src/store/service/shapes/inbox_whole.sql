@@ -1,6 +1,6 @@
 -- needs: wh_inbox.status
 -- lacks: wh_inbox_state
--- The inbox where wh_inbox says of each row how it stands; see inbox_parted.sql.
+-- Like inbox_parted.sql, for schemas that keep the work state in wh_inbox.
 WITH inbox_states AS NOT MATERIALIZED (
     SELECT w.* FROM wh_inbox AS w
 ), inbox_rows AS NOT MATERIALIZED (

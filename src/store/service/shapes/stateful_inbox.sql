@@ -1,6 +1,6 @@
 -- needs: wh_inbox, wh_inbox_state
--- As inbox_parted.sql, without the rows whose state is missing: these come apart, by stateless_inbox.sql, so that the
--- indexes on states serve a filter.
+-- Like inbox_parted.sql, but only rows that have state, so that filters can use the state indexes. stateless_inbox.sql
+-- covers the rest.
 WITH inbox_rows AS NOT MATERIALIZED (
     SELECT s.message_id, s.stream_id, s.received_at, w.handler_name, w.message_type, w.event_data, w.metadata, w.scope,
            s.status, s.attempts, s.error, s.failure_reason, s.instance_id,

@@ -1,6 +1,6 @@
 -- needs: wh_inbox, wh_inbox_state
--- The rows of the inbox whose state is missing, so that nothing claims them (facts §1.3). They count as never tried: where
--- tries are asked for, the planner leaves all of this out.
+-- Inbox rows without state, which are never claimed (facts §1.3). They count as never tried, so the planner drops this
+-- branch if a filter requires tries.
 WITH inbox_rows AS NOT MATERIALIZED (
     SELECT w.message_id, w.stream_id, w.received_at, w.handler_name, w.message_type, w.event_data, w.metadata, w.scope,
            0 AS status, 0 AS attempts, NULL::text AS error, NULL::int AS failure_reason, NULL::uuid AS instance_id,

@@ -1,6 +1,6 @@
 -- needs: wh_outbox, wh_perspective_events
 -- with: service/shapes/inbox_*.sql
--- The work rows of all three tables, for what is asked of them alike. The planner looks into each table by its own indexes.
+-- The union of the three work tables, for queries that treat them alike. The planner still uses each table's indexes.
 , work AS NOT MATERIALIZED (
     SELECT 'outbox' AS name, w.message_id AS id, w.stream_id, w.status, w.attempts, w.error, w.instance_id, w.lease_expiry,
            w.scheduled_for, w.processed_at

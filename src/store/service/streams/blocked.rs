@@ -19,44 +19,40 @@ use crate::store::postgres::ahead::IN_TIME;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{Decoded, ReadTx, read};
 
-/// Which lanes.
 #[derive(Clone, Debug, Default)]
 pub struct BlockedFilter {
     /// Their tables; empty means any.
     pub tables: Vec<WorkTable>,
     /// Their streams; `None` means any.
     pub streams: Option<Vec<Uuid>>,
-    /// Only those that never move by themselves.
+    /// Only lanes that will never move by themselves.
     pub stalled: bool,
-    /// Also projection items that instances work on, or worked on when they stopped a moment ago.
+    /// Include projection items that are being processed, or whose instance has only just stopped.
     pub working: bool,
     /// Count the rows behind the heads even where no index finds them.
     pub count_followers: bool,
-    /// Time limit of each search that no index serves; where it is given, large tables are searched too.
+    /// The time limit for each unindexed search. If set, large tables are scanned too.
     pub scan_limit: Option<Duration>,
-    /// The tables with rows that no index finds, where that is known already: large ones without are not searched for them
-    /// then, and large ones with are.
+    /// The tables that have rows no index finds, if already known. A large table is then scanned only if it is listed.
     pub hidden_in: Option<Vec<WorkTable>>,
 }
 
-/// A blocked or stalled lane: its head.
+/// A blocked or stalled lane.
 #[derive(Clone, Debug)]
 pub struct Blocked {
-    /// The head with what surrounds it; where nothing blocks, the row that stalls.
+    /// The blocking row, or the stalled row if nothing blocks.
     pub head: Decoded<RowFacts>,
-    /// Its place in the list.
     pub place: Place,
-    /// Rows behind it, where it blocks and they were counted.
+    /// The number of rows behind the head, if it blocks and they were counted.
     pub followers: Option<i64>,
-    /// When the oldest of these came to be.
+    /// When the oldest follower was created.
     pub oldest_follower_at: Option<Instant>,
 }
 
-/// The place of a lane in the list: since, table, stream (all-zero without one), perspective, head.
+/// The sort key of a lane: since, table, stream (nil if none), perspective, head.
 pub type Place = (Instant, String, Uuid, String, Uuid);
 
 impl Blocked {
-    /// The stream, where the head has one.
     pub fn stream_id(&self) -> Option<Uuid> {
         match self.row() {
             Some(row) => row.stream_id,
@@ -72,14 +68,13 @@ impl Blocked {
     }
 }
 
-/// What was found.
 #[derive(Clone, Debug, Default)]
-pub struct Surveyed {
+pub struct BlockedLanes {
     /// The lanes asked for, longest waiting first.
     pub lanes: Vec<Blocked>,
-    /// How many there are, by table.
+    /// Lane counts by table.
     pub surveys: BTreeMap<WorkTable, Survey>,
-    /// How many streams these are together.
+    /// Distinct streams across all tables.
     pub streams: Streams,
     /// Outbox messages that should have been grouped with others and sent by now.
     pub grouped: HeldBack,
@@ -87,15 +82,15 @@ pub struct Surveyed {
     pub gaps: Vec<String>,
 }
 
-impl Surveyed {
-    /// How many there are in all tables.
+impl BlockedLanes {
+    /// The totals across all tables.
     pub fn survey(&self) -> Survey {
         Survey { streams: self.streams, ..self.surveys.values().copied().sum() }
     }
 }
 
 #[derive(FromRow)]
-struct Line {
+struct HeadRow {
     lanes: i64,
     blocked: i64,
     stalled: i64,
@@ -103,7 +98,7 @@ struct Line {
     stuck: i64,
     stream_ids: Option<Vec<Uuid>>,
     stuck_ids: Option<Vec<Uuid>>,
-    /// Of the outbox alone.
+    /// Only set for the outbox.
     #[sqlx(default)]
     grouped: i64,
     #[sqlx(default)]
@@ -114,46 +109,44 @@ struct Line {
     since: Option<Instant>,
 }
 
-/// Tables that are too large to be searched through at once.
+/// Which tables are too large to scan by default.
 #[derive(FromRow)]
-struct Large {
+struct LargeTables {
     outbox: bool,
     inbox: bool,
 }
 
-async fn large_tables(tx: &mut ReadTx<'_>) -> Result<Large> {
+async fn large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
     const DOING: &str = "look at the schema";
     let [large] = tx.batch(DOING, [ask_large_tables()]).await?;
     read(DOING, &large)?.pop().ok_or_else(|| Error::bug("a statement that has one row had none"))
 }
 
-/// Asks for the tables that [`blocked`] does not search through at once.
+/// Asks which tables are too large for [`blocked`] to scan by default.
 pub fn ask_large_tables() -> Inline {
     Inline::new(sql!("service/streams/large_tables.sql"))
 }
 
-/// Blocked and stalled lanes, longest waiting first, `limit` at the most; and how many there are in all.
-///
-/// # Errors
-/// What the database runs into; a search that exceeds its own time limit is a gap, no error.
+/// Lists up to `limit` blocked and stalled lanes, longest waiting first, with totals. A search that exceeds its own
+/// time limit is reported as a gap rather than an error.
 pub async fn blocked(
     tx: &mut ReadTx<'_>,
     filter: &BlockedFilter,
     after: Option<(&Place, bool)>,
     around: &Circumstances,
     limit: i64,
-) -> Result<Surveyed> {
+) -> Result<BlockedLanes> {
     let large = large_tables(tx).await?;
     let tables = WorkTable::ALL.into_iter();
     let tables = tables.filter(|table| filter.tables.is_empty() || filter.tables.contains(table));
     let searches: Vec<Search<'_>> =
         tables.map(|table| Search { table, filter, after, around, limit }).collect();
-    // Together, the quick ones first, for the time limit holds for what follows it.
+    // Put the quick searches first in the batch, because the time limit applies to everything after it.
     let (thorough, quick): (Vec<_>, Vec<_>) = searches.iter().partition(|search| search.is_thorough(&large));
     let limited = Inline::limit(filter.scan_limit.unwrap_or(IN_TIME));
     let quick = quick.into_iter().map(|search| search.ask(false)).chain([limited]);
     tx.foresee(quick.chain(thorough.into_iter().map(|search| search.ask(true))).collect()).await;
-    let mut found = Surveyed::default();
+    let mut found = BlockedLanes::default();
     let (mut places, mut streams, mut stuck) = (Vec::new(), Vec::new(), Vec::new());
     for search in searches {
         let table = search.table;
@@ -180,7 +173,7 @@ pub async fn blocked(
             Some((line.since?, table.wh_name().to_owned(), stream, perspective, line.message_id?))
         }));
     }
-    let ((all, more), (stuck, more_stuck)) = (together(&streams), together(&stuck));
+    let ((all, more), (stuck, more_stuck)) = (distinct_streams(&streams), distinct_streams(&stuck));
     found.streams = Streams { all: all.max(stuck), stuck, more: more || more_stuck };
     places.sort_unstable();
     places.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
@@ -190,9 +183,9 @@ pub async fn blocked(
     Ok(found)
 }
 
-/// How many streams there are in several tables, of each of which their number and the first ids are known; and whether there
-/// may be more, because not all ids are.
-fn together(tables: &[(i64, Vec<Uuid>)]) -> (i64, bool) {
+/// Counts distinct streams across tables, given each table's count and first ids. The flag says that there may be more,
+/// because some ids are unknown.
+fn distinct_streams(tables: &[(i64, Vec<Uuid>)]) -> (i64, bool) {
     let count = |ids: usize| i64::try_from(ids).unwrap_or(i64::MAX);
     let most = tables.iter().map(|(streams, _)| *streams).max().unwrap_or_default();
     let ids: BTreeSet<&Uuid> = tables.iter().flat_map(|(_, ids)| ids).collect();
@@ -213,14 +206,14 @@ struct Search<'s> {
 const SEARCHING: &str = "find the blocked streams";
 
 impl Search<'_> {
-    /// Whether it looks for all there is: where that is cheap or was asked for.
-    fn is_thorough(&self, large: &Large) -> bool {
+    /// Whether to search the whole table, which we do if it is cheap or was requested.
+    fn is_thorough(&self, large: &LargeTables) -> bool {
         let large = match self.table {
             WorkTable::Outbox => large.outbox,
             WorkTable::Inbox => large.inbox && !self.around.split_inbox,
             WorkTable::Perspective => false,
         };
-        // The whole table would be scanned for what no index finds.
+        // Finding unindexed rows takes a full scan.
         !large || self.filter.scan_limit.is_some() || self.hides_some() == Some(true)
     }
 
@@ -228,8 +221,8 @@ impl Search<'_> {
         self.filter.hidden_in.as_ref().map(|tables| tables.contains(&self.table))
     }
 
-    /// Looks for all there is under a time limit, or for what indexes find.
-    async fn run(&self, tx: &mut ReadTx<'_>, large: &Large) -> Result<(Vec<Line>, Option<String>)> {
+    /// Runs either the full search under a time limit, or the indexed search.
+    async fn run(&self, tx: &mut ReadTx<'_>, large: &LargeTables) -> Result<(Vec<HeadRow>, Option<String>)> {
         let why = if self.is_thorough(large) {
             let limit = self.filter.scan_limit;
             if let [Some(lines)] = tx.batch_within(SEARCHING, limit, [self.ask(true)]).await? {
@@ -247,7 +240,7 @@ impl Search<'_> {
         Ok((read(SEARCHING, &lines)?, gap))
     }
 
-    /// What no index finds.
+    /// Describes the rows that no index finds.
     fn hidden(&self) -> &'static str {
         match self.table {
             WorkTable::Outbox => {
@@ -303,7 +296,7 @@ impl Search<'_> {
     }
 }
 
-/// The heads at these places, with what surrounds them. What is asked of them afterwards is asked along.
+/// Fetches the heads at these places with their context. Follow-up queries go in the same batch.
 async fn complete(tx: &mut ReadTx<'_>, places: Vec<Place>, count_outbox: bool) -> Result<Vec<Blocked>> {
     let ids: Vec<Uuid> = places.iter().map(|(.., id)| *id).collect();
     let table = rows::only_table(places.iter().map(|(_, table, ..)| table.as_str()));
@@ -332,7 +325,7 @@ struct Followers {
 /// The tables in which a message keeps others waiting.
 const FOLLOWED: [WorkTable; 2] = [WorkTable::Outbox, WorkTable::Perspective];
 
-/// Asks for the rows behind the heads in a table; `None` where it has none with a stream.
+/// Asks for the rows behind a table's heads. Returns `None` if no head there has a stream.
 fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Place>) -> Option<Inline> {
     let heads = places.into_iter().filter(|place| place.1 == table.wh_name() && !place.2.is_nil());
     let heads: Vec<Uuid> = heads.map(|(.., head)| *head).collect();
@@ -343,8 +336,7 @@ fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Plac
     (!heads.is_empty()).then(|| Inline::new(sql).ids(&heads))
 }
 
-/// Counts the rows behind the heads that block: of projections always, of outbox streams where an index finds them or it was
-/// asked for.
+/// Counts the rows behind blocking heads. Outbox rows are counted only if an index covers them or the user asked.
 async fn count_followers(
     tx: &mut ReadTx<'_>,
     lanes: &mut [Blocked],
@@ -378,9 +370,9 @@ mod tests {
     #[test]
     fn a_stream_in_several_tables_counts_once() {
         let ids = |ids: &[u128]| ids.iter().map(|id| Uuid::from_u128(*id)).collect::<Vec<_>>();
-        assert_eq!(together(&[]), (0, false));
-        assert_eq!(together(&[(2, ids(&[1, 2])), (0, ids(&[])), (2, ids(&[2, 3]))]), (3, false));
-        assert_eq!(together(&[(9_000, ids(&[1, 2])), (0, ids(&[]))]), (9_000, false));
-        assert_eq!(together(&[(9_000, ids(&[1, 2])), (1, ids(&[7]))]), (9_000, true));
+        assert_eq!(distinct_streams(&[]), (0, false));
+        assert_eq!(distinct_streams(&[(2, ids(&[1, 2])), (0, ids(&[])), (2, ids(&[2, 3]))]), (3, false));
+        assert_eq!(distinct_streams(&[(9_000, ids(&[1, 2])), (0, ids(&[]))]), (9_000, false));
+        assert_eq!(distinct_streams(&[(9_000, ids(&[1, 2])), (1, ids(&[7]))]), (9_000, true));
     }
 }

@@ -1,9 +1,9 @@
 -- with: service/shapes/inbox_*.sql
--- Inbox streams with a row that never moves by itself, longest waiting first, with how many there are, and the first of their streams: of each stream
--- the earliest such row; one without stream stands alone. Nothing blocks an inbox (facts §4). Without $9
--- indexes find what is left: idx_inbox_scheduled_for, or idx_inbox_state_stream_order.
+-- Lists stalled inbox streams, longest waiting first, with totals and the first stream ids. The head is the earliest
+-- row that will never move by itself, and a row without a stream is listed on its own. Inbox rows never block each
+-- other (facts §4). Without $9, idx_inbox_scheduled_for or idx_inbox_state_stream_order covers the search.
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
--- $7 that one included  $8 streams  $9 also parked rows, rows held without an end of the lease, and rows without state
+-- $7 inclusive  $8 streams  $9 also parked rows, rows leased without an expiry, and rows without state
 -- $10 instances own streams, and $11 is the rank of the only one of $12 live instances that does (null: there are more)
 -- $13 an index finds parked rows
 , stuck AS (
@@ -39,7 +39,7 @@
     LIMIT $1
 )
 SELECT tally.*, page.*,
-       -- Once, for there may be many.
+       -- Return the ids on the first row only, because there may be many.
        CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT DISTINCT coalesce(found.stream_id, found.message_id) FROM found LIMIT 1000) END AS stream_ids,
        CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT DISTINCT coalesce(found.stream_id, found.message_id) FROM found LIMIT 1000) END AS stuck_ids
 FROM (

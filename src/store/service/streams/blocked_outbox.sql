@@ -1,12 +1,14 @@
 -- needs: wh_outbox
--- Outbox streams that are blocked or whose head no claim will ever take, longest waiting first, with how many there are and the first of their streams:
--- of each stream the earliest row scheduled for later (facts §4), or else the earliest that never moves by itself. A
--- row without stream blocks nothing and stands alone. Without $9 idx_outbox_scheduled_for finds them all.
--- Those whose time to be grouped with others is over are counted besides, or that have none and are as old: by then the
--- coalesce worker is late. Before, they are on their way (facts §1.1). As long is the longest pause between two tries.
+-- Lists blocked or stalled outbox streams, longest waiting first, with totals and the first stream ids. The head is the
+-- earliest row scheduled for later (facts §4), or else the earliest that will never move by itself. A row without a
+-- stream blocks nothing and is listed on its own. Without $9, idx_outbox_scheduled_for covers the search.
+--
+-- It also counts rows for which the coalesce worker is late: 5 minutes past their scheduled time, or past their
+-- creation if they have none. That is the longest pause between two tries, so until then they are on their way (facts
+-- §1.1).
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
--- $7 that one included  $8 streams  $9 also rows held without an end of the lease, or late to be grouped, which no index finds
--- $10 only what never moves by itself  $11 rows that wait to be grouped block, too (facts §6.16)
+-- $7 inclusive  $8 streams  $9 also rows leased without an expiry, or late to be grouped, which no index finds
+-- $10 only stalled lanes  $11 rows that wait to be grouped block, too (facts §6.16)
 WITH waiting AS MATERIALIZED (
     SELECT row.*
     FROM (SELECT NULL::text AS coalesce_group) AS absent
@@ -47,7 +49,7 @@ WITH waiting AS MATERIALIZED (
     LIMIT $1
 )
 SELECT tally.*, held_back.*, page.*,
-       -- Once, for there may be many.
+       -- Return the ids on the first row only, because there may be many.
        CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT coalesce(found.stream_id, found.message_id) FROM found LIMIT 1000) END AS stream_ids,
        CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT coalesce(found.stream_id, found.message_id) FROM found WHERE found.stalled LIMIT 1000) END AS stuck_ids
 FROM (

@@ -1,13 +1,14 @@
 -- needs: wh_perspective_events, wh_active_streams, wh_event_store, wh_perspective_cursors, wh_service_instances
--- Projections of streams that are blocked or whose head no claim takes or finishes, longest waiting first, with how many
--- there are and the first of their streams: of each stream and perspective the earliest item that blocks, or else the earliest that never moves by
--- itself, or else the earliest that waits for its cursor (facts §4). What a live instance works on is no trouble, nor is what
--- the service frees by itself because its instance stopped: it is passed over, and so is what is behind it, unless that
--- blocks as well.
+-- Lists blocked or stalled projections, longest waiting first, with totals and the first stream ids. The head of each
+-- stream and perspective is the earliest blocking item, or else the earliest that will never move by itself, or else
+-- the earliest waiting for its cursor (facts §4).
+--
+-- An item is skipped if a live instance is processing it, or if its instance stopped and the service will free it.
+-- Items behind it are skipped too, unless they also block.
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
--- $7 that one included  $8 streams  $9 also what only a join finds: events, cursors and owners
--- $10 only what never moves by itself  $11 instances that are alive, or stopped and are cleared up after by the service
--- $12 also what they work on  $13 any instance is alive
+-- $7 inclusive  $8 streams  $9 also what only a join finds: events, cursors and owners
+-- $10 only stalled lanes  $11 instances that are alive, or stopped and awaiting cleanup by the service
+-- $12 include the items they are processing  $13 any instance is alive
 WITH item AS NOT MATERIALIZED (
     SELECT row.*, row.open AND row.placeless AND NOT EXISTS (
                SELECT FROM wh_active_streams AS a
@@ -28,7 +29,7 @@ WITH item AS NOT MATERIALIZED (
     FROM wh_perspective_cursors AS c
     WHERE c.status & 32 = 32 OR (c.stream_lock_instance_id IS NOT NULL AND c.stream_lock_expiry > now())
 ), candidate AS (
-    -- Its own columns tell.
+    -- The item's own columns show the problem.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.later OR i.leased AS blocks,
            CASE WHEN i.later THEN i.scheduled_for = 'infinity' ELSE i.no_partition OR NOT i.leased END AS stalled,
            NOT i.later AND i.leased AND NOT i.no_partition AND i.instance_id = ANY ($11) AS working
@@ -37,7 +38,7 @@ WITH item AS NOT MATERIALIZED (
        OR (i.open AND i.instance_id IS NOT NULL AND i.lease_expiry IS NULL AND NOT EXISTS (
                SELECT FROM held WHERE held.stream_id = i.stream_id AND held.perspective_name = i.perspective_name))
     UNION ALL
-    -- Leased again and again without error: its event is missing, or not stamped for longer than that takes.
+    -- The item is leased repeatedly without an error, because its event is missing or overdue for stamping.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, true, false
     FROM (SELECT 0::bigint AS commit_sequence) AS absent
     CROSS JOIN LATERAL (
@@ -50,13 +51,14 @@ WITH item AS NOT MATERIALIZED (
         )
     ) AS i
     UNION ALL
-    -- Its cursor is locked, or has to go back.
+    -- The item's cursor is locked or must rewind.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, false, false
     FROM held
     JOIN item AS i ON i.stream_id = held.stream_id AND i.perspective_name = held.perspective_name
     WHERE $9 AND i.open AND NOT i.later
     UNION ALL
-    -- Only the owner of its stream may take it, and that one stopped, but is registered or connected for longer than it should.
+    -- Only the stream's owner may claim the item. The owner has stopped, but has stayed registered or connected for too
+    -- long.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, false, true, false
     FROM wh_active_streams AS a
     JOIN item AS i ON i.stream_id = a.stream_id
@@ -90,7 +92,7 @@ WITH item AS NOT MATERIALIZED (
     LIMIT $1
 )
 SELECT tally.*, page.*,
-       -- Once, for there may be many.
+       -- Return the ids on the first row only, because there may be many.
        CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT DISTINCT found.stream_id FROM found LIMIT 1000) END AS stream_ids,
        CASE WHEN row_number() OVER () = 1 THEN ARRAY(SELECT DISTINCT found.stream_id FROM found WHERE found.stalled LIMIT 1000) END AS stuck_ids
 FROM (

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- The stream of a message that is only among the dead letters.
+-- Finds the stream of a message that exists only as a dead letter.
 -- $1 message id
 SELECT d.source_table, d.stream_id, d.source_id AS message_id, d.dead_letter_id,
        (SELECT count(*) FROM wh_dead_letters AS o WHERE o.stream_id = d.stream_id AND o.recovered_at IS NULL) AS dead_letters

@@ -1,4 +1,5 @@
 -- needs: wh_dead_letters
+-- Reads the dead letters of a timeline by id.
 -- $1 dead letter ids
 SELECT d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
        d.failure_reason, left(d.error_text, 4000) AS error_text, d.attempts_when_dlq AS attempts,

@@ -1,5 +1,5 @@
 -- needs: wh_outbox.sequence_hold_until, wh_event_store.commit_sequence
--- Until when those of these outbox messages wait whose events have no commit sequence yet (facts §4).
+-- Reads the hold deadline of outbox messages whose events have no commit sequence yet (facts §4).
 -- $1 ids
 SELECT w.message_id AS id, w.sequence_hold_until AS until
 FROM wh_outbox AS w

@@ -1,6 +1,6 @@
 -- needs: wh_inbox_state
--- Waiting inbox rows without a stream and with an interactive priority: no instance claims them, and while one is there none claims a
--- row that is not interactive (facts §4). The earliest few; a row that somebody works on is on its way.
+-- Finds the earliest few waiting inbox rows with interactive priority and no stream. No instance claims them, and while
+-- one exists no non-interactive row is claimed either (facts §4). Rows being processed are excluded.
 SELECT s.message_id AS id
 FROM wh_inbox_state AS s
 WHERE s.stream_id IS NULL AND s.priority <= 99 AND s.processed_at IS NULL AND (s.instance_id IS NULL OR s.lease_expiry < now())

@@ -1,7 +1,7 @@
 -- with: service/shapes/inbox_*.sql
--- All waiting inbox rows of a stream, by idx_inbox_state_stream_order; and those without a state row, which no
--- index finds, by a scan while the table is small.
--- $1 stream  $2 most ids  $3 scan for them in a large table too
+-- Reads a stream's waiting inbox rows using idx_inbox_state_stream_order. Rows without state are not indexed, so they
+-- are found by a scan if the table is small.
+-- $1 stream  $2 maximum ids  $3 scan for them in a large table too
 , waiting AS (
     SELECT s.message_id, s.received_at, coalesce(s.scheduled_for > now(), false) AS troubled
     FROM inbox_states AS s

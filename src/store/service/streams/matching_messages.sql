@@ -1,5 +1,6 @@
 -- needs: wh_outbox, wh_inbox
--- Outbox and inbox rows with these texts in metadata, scope or body, and their streams: a scan, for no index looks into documents.
+-- Finds outbox and inbox rows with these values in metadata, scope or body. This is a scan, because documents are not
+-- indexed.
 -- $1 [{path, value}]  $2 limit  $3 stream (null: any)
 SELECT w.message_id, w.stream_id
 FROM (

@@ -10,7 +10,7 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// The earliest at-most-once occurrence of the outbox that is parked.
+/// Finds the earliest parked at-most-once occurrence in the outbox.
 fn occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {
     let outbox = lanes.iter_mut().find(|facts| facts.lane.table == WorkTable::Outbox)?;
     outbox
@@ -28,7 +28,7 @@ struct OccurrenceRow {
     run_error: Option<String>,
 }
 
-/// What is known of the schedule of an at-most-once occurrence.
+/// Adds the details of its schedule to an at-most-once occurrence.
 pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Result<()> {
     if !(tx.capabilities().table("wh_schedules") && tx.capabilities().table("wh_schedule_runs")) {
         return Ok(());
@@ -49,18 +49,18 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
 }
 
 #[derive(FromRow)]
-struct Later {
+struct LaterCount {
     later: i64,
 }
 
-/// How many later occurrences wait behind an at-most-once occurrence. The last statement, for it may time out.
+/// Counts the occurrences waiting behind an at-most-once occurrence. Run this last, because it may time out.
 pub(super) async fn count_later(tx: &mut ReadTx<'_>, stream: Uuid, lanes: &mut [LaneFacts]) -> Result<()> {
     let Some(facts) = occurrence(lanes) else { return Ok(()) };
     let count = statement(sql!("service/streams/later_occurrences.sql"))
         .bind(stream)
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.created_at);
-    let later = within_limit(tx.row::<Later>("count the later occurrences", count).await)?;
+    let later = within_limit(tx.row::<LaterCount>("count the later occurrences", count).await)?;
     if let Some(later) = later {
         facts.occurrence.get_or_insert_with(Occurrence::default).later_occurrences = Some(later.later);
     }

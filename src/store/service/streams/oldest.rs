@@ -1,4 +1,4 @@
-//! The message that has waited longest although nothing about itself keeps it from running.
+//! Finds the message that has waited longest despite being ready to run.
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -9,19 +9,13 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, statement};
 
-/// A message that waits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, FromRow)]
 pub struct Waiting {
-    /// Since when.
     pub since: Instant,
-    /// The message.
     pub message_id: Uuid,
 }
 
-/// The one of these tables that has waited longest; none named means any.
-///
-/// # Errors
-/// What the database runs into.
+/// Searches these tables, or all of them if `tables` is empty.
 pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<Waiting>> {
     let mut found: Vec<Waiting> = Vec::new();
     for table in WorkTable::ALL.into_iter().filter(|table| tables.is_empty() || tables.contains(table)) {

@@ -1,5 +1,5 @@
 -- needs: wh_outbox
--- Waiting rows behind the heads of outbox streams; nothing for a head without.
+-- Counts the waiting rows behind outbox heads. Heads without followers are omitted.
 -- $1 heads
 SELECT row.message_id, row.followers, row.oldest_follower_at
 FROM (SELECT NULL::text AS coalesce_group) AS absent

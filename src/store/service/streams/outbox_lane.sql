@@ -1,8 +1,9 @@
 -- needs: wh_outbox
--- All waiting outbox rows of a stream. A row stands behind the blocking rows that are strictly earlier (facts §4).
--- Those are found by idx_outbox_scheduled_for; the others by idx_outbox_stream_run where it exists, elsewhere by a scan, to
--- be run under a time limit. Rows that wait to be grouped never follow, and block only where $4 says so; else one of them is named.
--- $1 stream  $2 most ids of each sort  $3 it is a scan  $4 rows that wait to be grouped block (facts §6.16)
+-- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
+-- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
+-- scan and needs a time limit. Rows waiting to be grouped are never followers. They block if $4 is set, and otherwise
+-- one of them is returned as an example.
+-- $1 stream  $2 maximum ids of each kind  $3 scan instead of using the index  $4 rows that wait to be grouped block (facts §6.16)
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name, w.waiting, b.blockers, w.followers, w.freed,
     w.oldest_follower_at, w.ahead, coalesce(b.ids[:$2], '{}') || coalesce(w.ids[:$2], '{}') || coalesce(b.coalescing[:1], '{}') AS ids
@@ -34,8 +35,8 @@ CROSS JOIN LATERAL (
                coalesce(o.scheduled_for <= now(), true) AND (o.instance_id IS NULL OR o.lease_expiry < now()) AS free
         FROM wh_outbox AS o
         WHERE o.stream_id = $1
-          -- The index has these conditions. In a scan each row would be taken apart up to its last columns for them, so
-          -- there they are written such that the stream is looked at first.
+          -- The first form matches the index. In a scan it would unpack every row up to its last columns, so the second
+          -- form makes the planner test the stream first.
           AND ($3 OR (o.processed_at IS NULL AND o.published_at IS NULL AND coalesce_group IS NULL))
           AND (NOT $3 OR num_nonnulls(o.processed_at, o.published_at, coalesce_group) = 0)
     ) AS row

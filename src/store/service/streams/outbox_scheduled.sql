@@ -1,7 +1,7 @@
 -- needs: wh_outbox
 -- The outbox rows of a stream that wait for a later time: the ones that block (facts §4), and those that wait to be
 -- grouped, which block only where $3 says so (facts §6.16). idx_outbox_scheduled_for finds them in every era.
--- $1 stream  $2 most ids of each sort  $3 rows that wait to be grouped block
+-- $1 stream  $2 maximum ids of each kind  $3 rows that wait to be grouped block
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name,
     NULL::bigint AS waiting,

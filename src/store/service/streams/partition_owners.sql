@@ -1,5 +1,6 @@
 -- needs: wh_partition_ownership, wh_settings, wh_outbox, wh_inbox_state, wh_perspective_events
--- Who owns the partitions of these rows, where the service goes by this map (facts §4); a partition that is not in it has no owner.
+-- Finds the owners of these rows' partitions, if the service uses the ownership map (facts §4). A partition missing
+-- from the map has no owner.
 -- $1 ids
 SELECT row.id, p.owner_instance_id AS instance_id,
        CASE WHEN p.next_owner_instance_id IS NOT NULL THEN p.handover_deadline END AS handover_deadline

@@ -1,5 +1,5 @@
 -- needs: wh_perspective_events
--- Waiting items behind the heads of projections; nothing for a head without.
+-- Counts the waiting items behind projection heads. Heads without followers are omitted.
 -- $1 heads
 SELECT h.event_work_id AS message_id, count(*) AS followers, min(w.created_at) AS oldest_follower_at
 FROM wh_perspective_events AS h

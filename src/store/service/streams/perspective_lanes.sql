@@ -1,7 +1,7 @@
 -- needs: wh_perspective_events
--- The items of a stream, perspective by perspective in the order of their events (facts §4). "before" counts the
--- blocking items before one: a running lease or a later schedule blocks, finished or not.
--- $1 stream  $2 most ids of each sort
+-- Reads a stream's items for each perspective, in event order (facts §4). "before" counts the earlier blocking items.
+-- An item with a valid lease or a future schedule blocks, even if it is finished.
+-- $1 stream  $2 maximum ids of each kind
 WITH item AS (
     SELECT w.perspective_name::text, w.event_work_id, w.event_id, w.created_at, w.processed_at IS NULL AS open,
            coalesce(w.scheduled_for > now(), false)

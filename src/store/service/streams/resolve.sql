@@ -1,7 +1,6 @@
 -- needs: wh_dead_letters, wh_active_streams, wh_event_store, wh_inbox, wh_outbox, wh_perspective_events
 -- also with: service/shapes/no_dead_letters.sql
--- Which stream an id leads to, whether as a stream, a message or a dead letter, by primary keys and stream
--- indexes only.
+-- Resolves a stream, message or dead letter id to a stream, using only primary keys and stream indexes.
 -- $1 id
 SELECT
     EXISTS (SELECT FROM wh_active_streams AS a WHERE a.stream_id = $1)

@@ -1,4 +1,4 @@
-//! Work rows with what surrounds them.
+//! Reads work rows with their context.
 
 use std::collections::BTreeSet;
 
@@ -16,12 +16,10 @@ use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{Decoded, ReadTx, read_ids, read_keyed};
 
-/// The work rows with these ids, with owner, event and cursor, and with the operation of ours that scheduled them
-/// where our records may be read; each with its table and id, which can always be read. `table`: the one that all are
-/// in; over the three tables where that is not known.
+/// Reads work rows with their owner, event, cursor and, if our record is readable, the operation that scheduled them.
 ///
-/// # Errors
-/// What the database runs into.
+/// A row's key is returned even if the row cannot be decoded. Pass `table` if all rows are known to be in it; otherwise
+/// all three are searched.
 pub async fn surrounded(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -33,7 +31,7 @@ pub async fn surrounded(
     const DOING: &str = "look at the rows";
     let [rows, several, changed, held, owners] = tx.batch(DOING, ask_surrounded(tx, ids, table)).await?;
     let mut rows: Vec<(RowKey, Decoded<RowFacts>)> = read_keyed(DOING, "message_id", &rows)?;
-    // Few rows were ever changed by us, and who parked them is the dearest question of all.
+    // Looking up parks is the most expensive query, and we have changed few rows, so it is usually skipped.
     let parks = if changed.is_empty() { Vec::new() } else { parks::latest(tx, ids).await? };
     let several: Vec<Uuid> = read_ids(DOING, &several)?;
     for (_, row) in &mut rows {
@@ -58,7 +56,7 @@ pub async fn surrounded(
     Ok(rows)
 }
 
-/// The questions of [`surrounded`].
+/// The queries behind [`surrounded`], for batching.
 pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTable>) -> [Inline; 5] {
     let split = tx.capabilities().split_inbox();
     let sql = match table {
@@ -81,7 +79,7 @@ pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTa
     [Inline::new(sql).ids(ids), several, changed, hindrances::held(tx, ids), hindrances::owners(tx, ids)]
 }
 
-/// The table, where all of these are the same one.
+/// Returns the table if all names are the same.
 pub(super) fn only_table<'t>(tables: impl Iterator<Item = &'t str>) -> Option<WorkTable> {
     let tables: BTreeSet<&str> = tables.collect();
     WorkTable::from_wh_name(tables.first().filter(|_| tables.len() == 1)?)

@@ -1,8 +1,7 @@
 -- needs: wh_outbox, wh_active_streams
--- The outbox rows with these ids, with what surrounds them. The rows of all three tables have the same columns and may
--- be asked for together. Columns that some eras lack are named without their table: where the table has no such column,
--- the name finds the null in "absent". The sessions come from the function under pg_stat_activity: the view joins what
--- is not asked for.
+-- Reads outbox rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
+-- combined. Columns that some eras lack are unqualified, so they fall back to the nulls in "absent". Sessions come from
+-- the function behind pg_stat_activity, because the view has joins that we do not need.
 -- $1 ids
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        EXISTS (

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::{self, Seen, on_dead_letters, on_events, on_inbox};
+use super::super::filters::{self, FilterContext, on_dead_letters, on_events, on_inbox};
 use super::super::judged::Admitted;
 use super::super::work_rows::RowKey;
 use super::rows::surrounded;
@@ -18,36 +18,31 @@ use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, Statement, statement};
 
-/// The place of an entry: stream, table (1 outbox, 2 inbox, 3 perspective), perspective, time, id, dead letter
-/// (nil for a work row).
+/// The sort key of an entry: stream, table (1 outbox, 2 inbox, 3 perspective), perspective, time, id, dead letter (nil
+/// for a work row).
 pub type EntryKey = (Uuid, i32, String, Instant, Uuid, Uuid);
 
-/// A work row or a dead letter in its place.
+/// A work row or dead letter in a timeline.
 #[derive(Clone, Debug)]
 pub struct Entry {
-    /// Its place.
     pub key: EntryKey,
-    /// The message.
     pub message_id: Uuid,
-    /// Its number among the waiting rows of its lane, from 1; `None` for what does not wait.
+    /// The 1-based position among the lane's waiting rows, or `None` if it is not waiting.
     pub position: Option<i64>,
     /// Blocking rows before it.
     pub before: i64,
-    /// What is there; nothing when it went between two statements.
-    pub what: Option<Decoded<What>>,
+    /// `None` if the row disappeared between two statements.
+    pub what: Option<Decoded<EntryContent>>,
 }
 
-/// What a stream has.
 #[derive(Clone, Debug)]
-pub enum What {
-    /// A work row.
+pub enum EntryContent {
     Row(Box<RowFacts>),
-    /// A dead letter.
     DeadLetter(Box<DeadLetter>),
 }
 
 #[derive(Clone, FromRow)]
-struct Placed {
+struct PositionRow {
     stream_id: Uuid,
     place: i32,
     perspective: String,
@@ -59,7 +54,7 @@ struct Placed {
     before: i64,
 }
 
-impl Placed {
+impl PositionRow {
     fn key(&self) -> EntryKey {
         (self.stream_id, self.place, self.perspective.clone(), self.at, self.tie, self.dead_letter_id)
     }
@@ -74,10 +69,7 @@ impl Placed {
     }
 }
 
-/// The entries of `streams` after a place (with `true`, that place included), of these messages where named.
-///
-/// # Errors
-/// What the database runs into.
+/// Reads the entries of `streams` after a key (inclusive if its flag is `true`), optionally only for some messages.
 pub async fn timeline(
     tx: &mut ReadTx<'_>,
     streams: &[Uuid],
@@ -107,18 +99,18 @@ pub async fn timeline(
     if tx.capabilities().dead_letters() {
         statements.push(bind(sql!("service/streams/timeline_dead_letters.sql")));
     }
-    let mut placed: Vec<Placed> = Vec::new();
+    let mut placed: Vec<PositionRow> = Vec::new();
     for statement in statements {
-        placed.extend(tx.rows::<Placed>("look at the stream", statement).await?);
+        placed.extend(tx.rows::<PositionRow>("look at the stream", statement).await?);
     }
-    placed.sort_by_cached_key(Placed::key);
+    placed.sort_by_cached_key(PositionRow::key);
     placed.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
     complete(tx, placed).await
 }
 
 /// Fetches the rows and dead letters themselves.
-async fn complete(tx: &mut ReadTx<'_>, placed: Vec<Placed>) -> Result<Vec<Entry>> {
-    let (work, dead): (Vec<&Placed>, Vec<&Placed>) =
+async fn complete(tx: &mut ReadTx<'_>, placed: Vec<PositionRow>) -> Result<Vec<Entry>> {
+    let (work, dead): (Vec<&PositionRow>, Vec<&PositionRow>) =
         placed.iter().partition(|placed| placed.dead_letter_id.is_nil());
     let ids: Vec<Uuid> = work.iter().map(|placed| placed.message_id).collect();
     let dead: Vec<Uuid> = dead.iter().map(|placed| placed.dead_letter_id).collect();
@@ -138,10 +130,10 @@ async fn complete(tx: &mut ReadTx<'_>, placed: Vec<Placed>) -> Result<Vec<Entry>
             position: placed.position,
             before: placed.before,
             what: if placed.dead_letter_id.is_nil() {
-                rows.remove(&placed.row()).map(|row| row.map(|facts| What::Row(Box::new(facts))))
+                rows.remove(&placed.row()).map(|row| row.map(|facts| EntryContent::Row(Box::new(facts))))
             } else {
                 let letter = letters.remove(&placed.dead_letter_id);
-                letter.map(|row| row.map(|letter| What::DeadLetter(Box::new(letter))))
+                letter.map(|row| row.map(|letter| EntryContent::DeadLetter(Box::new(letter))))
             },
         })
         .collect())
@@ -152,10 +144,9 @@ struct LetterKey {
     dead_letter_id: Uuid,
 }
 
-/// What a search of documents found.
 #[derive(Clone, Debug)]
 pub struct Matches {
-    /// Messages, each with its stream; as many of each search as the limit allows.
+    /// Messages with their streams. The limit applies to each search separately.
     pub messages: Vec<(Uuid, Uuid)>,
     /// There are more than the limit allows.
     pub more: bool,
@@ -167,18 +158,15 @@ struct Match {
     stream_id: Uuid,
 }
 
-/// Messages with texts at places in metadata, scope or body, each with its stream: waiting rows, projection items by
-/// their event, dead letters. A scan, for no index looks into documents.
-///
-/// # Errors
-/// What the database runs into.
+/// Finds waiting rows, projection items (by their event) and dead letters whose metadata, scope or body match the
+/// clauses. This is a scan, because documents are not indexed.
 pub async fn matching(
     tx: &mut ReadTx<'_>,
     clauses: &[WhereClause],
     stream: Option<Uuid>,
     limit: i64,
 ) -> Result<Matches> {
-    // One more than wanted tells whether there are more.
+    // Fetch one extra row to learn whether there are more.
     let search = |sql| statement(sql).bind(filters::conditions(clauses)).bind(limit + 1).bind(stream);
     let mut searches = vec![search(sql!("service/streams/matching_messages.sql"))];
     if tx.capabilities().table("wh_event_store") {
@@ -193,7 +181,8 @@ pub async fn matching(
         };
         let filter = DeadLetterFilter { messages, ..DeadLetterFilter::default() };
         let sql = on_dead_letters!("service/streams/matching_dead_letters.sql");
-        let search = filters::dead_letters(sql, &filter, &Admitted::ANY, Seen::by(tx)).bind(limit + 1);
+        let search =
+            filters::dead_letters(sql, &filter, &Admitted::ANY, FilterContext::by(tx)).bind(limit + 1);
         searches.push(search);
     }
     let mut matches = Matches { messages: Vec::new(), more: false };

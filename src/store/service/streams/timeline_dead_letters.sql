@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters
--- The dead letters of streams among the rows: a projection's by its event, others by the time inside of a
--- time-ordered message id (about the time at which the row was made), else by the time of death.
+-- Places dead letters in their streams' timelines. A projection's is placed by its event. Others use the timestamp in a
+-- time-ordered message id, which approximates the row's creation, or else the time of death.
 -- $1 streams  $2 message ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time
--- $8 id  $9 dead letter  $10 that one included
+-- $8 id  $9 dead letter  $10 inclusive
 SELECT placed.*, NULL::bigint AS position, 0::bigint AS before
 FROM (
     SELECT d.stream_id,

@@ -1,7 +1,7 @@
 -- needs: wh_outbox
 -- The outbox rows of streams in order; "before" counts the rows that block one (see outbox_lane.sql).
 -- $1 streams  $2 ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time  $8 id
--- $9 dead letter  $10 that one included
+-- $9 dead letter  $10 inclusive
 SELECT placed.stream_id, 1 AS place, '' AS perspective, placed.at, placed.tie, placed.message_id,
        '00000000-0000-0000-0000-000000000000'::uuid AS dead_letter_id, placed.position, placed.before
 FROM (

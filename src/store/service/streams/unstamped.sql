@@ -1,7 +1,6 @@
 -- needs: wh_outbox.sequence_hold_until, wh_event_store.commit_sequence
--- Waiting outbox messages that the service holds back until their events have their commit sequence (facts §4), for longer than
--- that takes: how many, and the earliest. Nothing of it shows in the rows but that their attempts rise. The few events without a
--- sequence have an index.
+-- Counts outbox messages held back too long for their event's commit sequence (facts §4), and returns the earliest. The
+-- only symptom in the rows is a rising attempt count. An index covers the few events without a sequence.
 SELECT count(*) AS count, (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first
 FROM wh_event_store AS e
 JOIN wh_outbox AS w ON w.message_id = e.event_id

@@ -1,6 +1,6 @@
 -- needs: wh_outbox
--- How many rows of each table were ever stored and taken away, as the server counts them: a look at its statistics and
--- at no row. They are behind by a second or so, and begin again where the statistics are reset.
+-- Reads each table's cumulative inserts and deletes from the server's statistics, without touching rows. The counts lag
+-- by about a second and restart when the statistics are reset.
 -- $1 schema of the work tables  $2 schema of the dead letters
 SELECT c.relname::text AS table_name,
        pg_stat_get_tuples_inserted(c.oid) AS stored, pg_stat_get_tuples_deleted(c.oid) AS taken

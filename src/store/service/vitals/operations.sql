@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- The operations on a service by what they do and how they stand, with what became of their items.
+-- Counts a service's operations by action and state, with the results of their items.
 -- $1 service
 SELECT o.action, o.state, count(*) AS operations,
        sum(o.done)::bigint AS done, sum(o.skipped)::bigint AS skipped, sum(o.failed)::bigint AS failed

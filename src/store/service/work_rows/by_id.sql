@@ -1,7 +1,7 @@
 -- needs: wh_outbox, wh_perspective_events
 -- with: service/shapes/inbox_*.sql
--- The work rows with these ids, over the three tables. Columns that some eras lack are named without
--- their table: where the table has no such column, the name finds the null in "absent".
+-- Reads work rows by id from all three tables. Columns that some eras lack are unqualified, so they fall back to the
+-- nulls in "absent".
 -- $1 ids
 SELECT row.*
 FROM (SELECT NULL::text AS coalesce_group, NULL::int AS failures, NULL::int AS partition_number) AS absent

@@ -1,11 +1,11 @@
 -- needs: wh_outbox
--- The unprocessed rows of the outbox that pass a filter: goes before every statement
--- that says `with: service/work_rows/passing_outbox.sql`, and is planned as a part of it.
+-- The unprocessed outbox rows that pass a filter. This CTE is prepended to statements that name it in their `with:`
+-- header, and is planned with them.
 -- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
--- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 least $9 most attempts  $10 never attempted
+-- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
--- $17 cases that pass, and rows whose history turns theirs (null: any); see judged.rs
+-- $17 matching cases, and rows that are exceptions to their case (null: any); see judged.rs
 WITH passing AS NOT MATERIALIZED (
     SELECT row.*
     FROM (SELECT NULL::text AS coalesce_group) AS absent

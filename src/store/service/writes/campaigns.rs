@@ -1,4 +1,4 @@
-//! Having the service release the dead letters that it holds for one error.
+//! Asks the service to release the dead letters that it holds for one error.
 
 use sqlx::FromRow;
 
@@ -7,19 +7,18 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::statement;
 
 #[derive(FromRow)]
-struct Answer {
+struct ReleasedCount {
     released: i64,
 }
 
-/// Calls the service's function, which releases all that it holds for the error, `stagger` seconds apart as it understands that.
+/// Calls the service's function that releases every dead letter held for this error, staggered by `stagger` seconds.
 ///
-/// # Errors
-/// Conflict (6) where these are not as many as are `expected`: what no record has is not changed, and trying them one by one would
-/// only write all of them again and again.
+/// Fails with conflict (6) unless exactly `expected` are released. Unrecorded rows must not change, and retrying one by
+/// one would only rewrite all of them each time.
 pub async fn release(tx: &mut AuditedTx<'_>, fingerprint: &str, stagger: i32, expected: usize) -> Result<()> {
     let release =
         statement(sql!("service/writes/campaigns/release.sql")).bind(fingerprint.to_owned()).bind(stagger);
-    let Answer { released } = tx.row("have the service release the dead letters", release).await?;
+    let ReleasedCount { released } = tx.row("have the service release the dead letters", release).await?;
     if usize::try_from(released).is_ok_and(|released| released == expected) {
         return Ok(());
     }

@@ -1,6 +1,7 @@
-//! Rows and dead letters held against what the record of a change says of them. By that an undo knows whether somebody went on
-//! since, and a change, in its own transaction, whether what came out is what it planned: a trigger or a rule of the
-//! database may have made something else of it.
+//! Compares work rows and dead letters with the record of a change.
+//!
+//! An undo uses this to detect later changes. A change uses it before committing to verify its own result, which a
+//! trigger or rule may have altered.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,17 +15,16 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement};
-use crate::store::service::columns::{Written, is_known};
+use crate::store::service::columns::{TableSql, is_known};
 
-/// How a row differs from what a record says of it.
+/// How a row differs from its record.
 #[derive(Clone, Debug, FromRow)]
-pub struct Changed {
+pub struct RowDifference {
     ordinal: i32,
-    /// Whether it is there.
+    /// Whether the row exists.
     pub here: bool,
-    /// The columns that are different.
     pub columns: Vec<String>,
-    /// Whether the service would recover the dead letter by itself, once it is as it was before.
+    /// Whether the service would recover the dead letter by itself once it is restored.
     #[sqlx(default)]
     pub due: bool,
 }
@@ -32,81 +32,70 @@ pub struct Changed {
 /// Items of an operation by their ordinal.
 pub type ByOrdinal<T> = BTreeMap<i32, T>;
 
-/// Where work rows of `table` differ from what `operation` left.
-///
-/// # Errors
-/// What the database runs into.
+/// Compares work rows with the state in which `operation` left them.
 pub async fn rows(
     tx: &mut ReadTx<'_>,
     table: WorkTable,
     operation: Uuid,
     ordinals: &[i32],
-) -> Result<ByOrdinal<Changed>> {
+) -> Result<ByOrdinal<RowDifference>> {
     compare(tx, &rows_sql(tx, table), operation, ordinals, Vec::new()).await
 }
 
-/// Where dead letters differ from what `operation` left.
-///
-/// # Errors
-/// What the database runs into.
+/// Compares dead letters with the state in which `operation` left them.
 pub async fn dead_letters(
     tx: &mut ReadTx<'_>,
     operation: Uuid,
     ordinals: &[i32],
-) -> Result<ByOrdinal<Changed>> {
+) -> Result<ByOrdinal<RowDifference>> {
     compare(tx, &dead_letters_sql(), operation, ordinals, Vec::new()).await
 }
 
-fn dead_letters_sql() -> Written {
-    Written::on(sql!("service/writes/compared/dead_letters.sql"), "wh_dead_letters")
+fn dead_letters_sql() -> TableSql {
+    TableSql::on(sql!("service/writes/compared/dead_letters.sql"), "wh_dead_letters")
 }
 
-fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> Written {
+fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> TableSql {
     let sql = match table {
         WorkTable::Inbox if tx.capabilities().split_inbox() => {
             sql!("service/writes/compared/inbox_split.sql")
         }
         _ => sql!("service/writes/compared/rows.sql"),
     };
-    Written::on(sql, table.wh_name())
+    TableSql::on(sql, table.wh_name())
 }
 
 async fn compare(
     tx: &mut ReadTx<'_>,
-    sql: &Written,
+    sql: &TableSql,
     operation: Uuid,
     ordinals: &[i32],
     given: Vec<Value>,
-) -> Result<ByOrdinal<Changed>> {
+) -> Result<ByOrdinal<RowDifference>> {
     if ordinals.is_empty() {
         return Ok(BTreeMap::new());
     }
     let compare = sql.statement().bind(operation).bind(ordinals.to_vec()).bind(given);
-    let rows: Vec<Changed> = tx.rows("compare the rows with the record", compare).await?;
+    let rows: Vec<RowDifference> = tx.rows("compare the rows with the record", compare).await?;
     Ok(rows.into_iter().map(|row| (row.ordinal, row)).collect())
 }
 
-/// An item of an operation, whose row the operation recorded, and the columns that it was given since.
+/// The column values assigned to an item's row since its before-image was recorded.
 #[derive(Clone, Debug)]
-pub struct Given {
-    /// The item.
+pub struct AssignedValues {
     pub ordinal: i32,
-    /// Its message.
     pub message_id: Uuid,
-    /// The columns.
     pub columns: Value,
 }
 
-/// Changes work rows of `table` that `operation` recorded, by `change`, which gives the messages that it changed. Each has to
-/// come out as it was recorded, but for what it was given, and its dead letters as they were.
+/// Runs `change`, which returns the messages that it changed, and verifies the result.
 ///
-/// # Errors
-/// Failed (1) where something else came out; what `change` runs into.
+/// Fails (1) unless each row equals its before-image plus the assigned values, and its dead letters are unchanged.
 pub async fn change_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     operation: Uuid,
-    mut items: Vec<Given>,
+    mut items: Vec<AssignedValues>,
     change: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<BTreeSet<Uuid>>,
 ) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = items.iter().map(|item| item.message_id).collect();
@@ -115,20 +104,17 @@ pub async fn change_rows(
     items.retain(|item| changed.contains(&item.message_id));
     check_rows(tx, table, operation, items).await?;
     if linked::look(tx, &messages).await? != letters {
-        return Err(otherwise("a dead letter of the message changed with it"));
+        return Err(deviation("a dead letter of the message changed with it"));
     }
     Ok(changed)
 }
 
-/// Looks whether work rows of `table` are as `operation` recorded them, but for what they were given.
-///
-/// # Errors
-/// Failed (1) where one is not.
+/// Fails (1) unless each work row equals its before-image plus the assigned values.
 pub async fn check_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     operation: Uuid,
-    items: Vec<Given>,
+    items: Vec<AssignedValues>,
 ) -> Result<()> {
     let sql = rows_sql(tx, table);
     let tables: &[&str] = match table {
@@ -139,10 +125,7 @@ pub async fn check_rows(
     check(tx, &sql, tables, operation, items).await
 }
 
-/// Looks whether dead letters are as `operation` recorded them, but for what they were given.
-///
-/// # Errors
-/// Failed (1) where one is not.
+/// Fails (1) unless each dead letter equals its before-image plus the assigned values.
 pub async fn check_dead_letters(
     tx: &mut AuditedTx<'_>,
     operation: Uuid,
@@ -153,7 +136,7 @@ pub async fn check_dead_letters(
 
 async fn check(
     tx: &mut AuditedTx<'_>,
-    sql: &Written,
+    sql: &TableSql,
     tables: &[&str],
     operation: Uuid,
     items: Vec<(i32, Value)>,
@@ -161,38 +144,35 @@ async fn check(
     let (ordinals, given): (Vec<i32>, Vec<Value>) = items.into_iter().unzip();
     for row in compare(tx, sql, operation, &ordinals, given).await?.into_values() {
         if !row.here {
-            return Err(otherwise(&format!("it is not in {}", tables[0])));
+            return Err(deviation(&format!("it is not in {}", tables[0])));
         }
-        // Of a column that this program does not know, no plan says anything.
+        // Plans make no promise about columns that this program does not know.
         let known = |column: &String| tables.iter().any(|table| is_known(table, column));
         let columns: Vec<String> = row.columns.into_iter().filter(known).collect();
         if !columns.is_empty() {
-            return Err(otherwise(&format!("other {} in {}", columns.join(", "), tables[0])));
+            return Err(deviation(&format!("other {} in {}", columns.join(", "), tables[0])));
         }
     }
     Ok(())
 }
 
 #[derive(FromRow)]
-struct Wrong {
+struct Deviation {
     id: Uuid,
     wrong: String,
 }
 
-/// Refuses what a statement finds that came out otherwise than planned.
-///
-/// # Errors
-/// Failed (1) where it finds anything.
-pub(super) async fn expect_nothing(tx: &mut AuditedTx<'_>, look: Statement<'_>) -> Result<()> {
-    let wrong: Vec<Wrong> = tx.rows("look at what came out", look).await?;
+/// Runs a query for deviations from the plan, and fails (1) if it finds any.
+pub(super) async fn expect_no_deviations(tx: &mut AuditedTx<'_>, look: Statement<'_>) -> Result<()> {
+    let wrong: Vec<Deviation> = tx.rows("look at what came out", look).await?;
     match wrong.iter().min_by_key(|found| found.id) {
         None => Ok(()),
-        Some(found) => Err(otherwise(&format!("dead letter {}: {}", found.id, found.wrong))),
+        Some(found) => Err(deviation(&format!("dead letter {}: {}", found.id, found.wrong))),
     }
 }
 
-/// The error of a change that came out otherwise than planned.
-pub(in crate::store) fn otherwise(what: &str) -> Error {
+/// The error for a change whose result differs from its plan.
+pub(in crate::store) fn deviation(what: &str) -> Error {
     let message = format!("the database made something else of it than was planned: {what}");
     Error::new(ExitStatus::Failed, message).hint(format!("run {}", command!("doctor")))
 }

@@ -1,7 +1,7 @@
-//! What operators decide about dead letters: hold, give up, let the service recover, note.
+//! Operator decisions on dead letters: hold, give up, let the service recover, and note.
 //!
-//! Through the service's own functions, which report nothing and keep no record; so what they did is checked,
-//! and disposition, actor and notes, which no function writes, are added (facts §2, §3.1).
+//! These call the service's own functions, which report and record nothing. We therefore verify their effect and write
+//! the disposition, actor and notes ourselves (facts §2, §3.1).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,7 +20,6 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 
-/// A decision about dead letters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
     /// Keep it from the service's recovery.
@@ -53,34 +52,31 @@ impl Decision {
 /// Who decides, and the line that goes into the notes.
 #[derive(Clone, Copy, Debug)]
 pub struct Entry<'a> {
-    /// The actor.
     pub actor: &'a str,
     /// The text, without time and actor.
     pub text: &'a str,
 }
 
-/// A dead letter as a decision or a note left it.
+/// The state of a dead letter after a decision or note.
 #[derive(Clone, Debug)]
-pub struct Left {
-    /// When the service is to recover it.
+pub struct LetterState {
+    /// When the service will recover it.
     pub next_recovery_at: Option<Instant>,
-    /// All columns that one changes, and those by which shows whether it came back since: by these an undo knows it.
+    /// The columns that a decision or a later recovery changes. An undo compares them.
     pub state: Value,
 }
 
-/// Carries out a decision about dead letters that are still as given; `next_at` says when the service is to
-/// recover each (none: now) and is left alone unless the decision is [`Decision::Recover`]. Gives those that
-/// were changed as they are now.
+/// Applies a decision to the dead letters that have not changed since they were read, and returns their new states.
 ///
-/// # Errors
-/// Failed (1) when the service's function did not do what it should.
+/// The time paired with each is when the service should recover it (`None`: now). Only [`Decision::Recover`] uses it.
+/// Fails (1) if the service's function had an unexpected effect.
 pub async fn decide(
     tx: &mut AuditedTx<'_>,
     decision: Decision,
     letters: &[(&DeadLetter, Option<Instant>)],
     disposition: Disposition,
     entry: Entry<'_>,
-) -> Result<BTreeMap<Uuid, Left>> {
+) -> Result<BTreeMap<Uuid, LetterState>> {
     let call = match decision {
         Decision::Hold => expecting(sql!("service/writes/dispositions/hold.sql"), letters),
         Decision::GiveUp => expecting(sql!("service/writes/dispositions/give_up.sql"), letters),
@@ -120,21 +116,25 @@ fn expecting(sql: &'static str, letters: &[(&DeadLetter, Option<Instant>)]) -> S
         .bind(letters.iter().map(|(letter, _)| letter.disposition.as_i32()).collect::<Vec<_>>())
 }
 
-/// Appends a line to the notes. Gives the dead letters that have it now.
-pub async fn note(tx: &mut AuditedTx<'_>, ids: &[Uuid], entry: Entry<'_>) -> Result<BTreeMap<Uuid, Left>> {
+/// Appends a line to the notes, and returns the new states.
+pub async fn note(
+    tx: &mut AuditedTx<'_>,
+    ids: &[Uuid],
+    entry: Entry<'_>,
+) -> Result<BTreeMap<Uuid, LetterState>> {
     let noted = Images::of(sql!("service/writes/dispositions/noted.sql"), |give| {
         give.bind(ids.to_vec()).bind(entry.actor.to_owned()).bind(entry.text.to_owned())
     });
     change(tx, "add the note", &noted).await
 }
 
-/// The statuses that the service's sweep for a new generation leaves alone; held ones since it has campaigns.
+/// The statuses that the service's generation sweep skips. Versions with campaigns also skip held dead letters.
 pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
     let held = tx.capabilities().recovery().sweep_keeps_held.then_some(RecoveryStatus::HELD);
     held.into_iter().chain([RecoveryStatus::GIVEN_UP]).map(RecoveryStatus::as_i32).collect()
 }
 
-/// Those of these dead letters that the service's sweep for `generation` would take.
+/// The dead letters among `ids` that the service's sweep for `generation` would take.
 pub async fn sweepable(tx: &mut ReadTx<'_>, ids: &[Uuid], generation: &str) -> Result<BTreeSet<Uuid>> {
     let look = statement(sql!("service/writes/dispositions/sweepable.sql"))
         .bind(ids.to_vec())
@@ -143,14 +143,13 @@ pub async fn sweepable(tx: &mut ReadTx<'_>, ids: &[Uuid], generation: &str) -> R
     tx.ids("look at what a sweep would take", look).await
 }
 
-/// Does to these dead letters what the service's sweep for `generation` would do, where it would. Gives those that were
-/// changed as they are now.
+/// Imitates the service's sweep for `generation` on these dead letters, and returns the new states of those it changed.
 pub async fn sweep(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
     generation: &str,
     entry: Entry<'_>,
-) -> Result<BTreeMap<Uuid, Left>> {
+) -> Result<BTreeMap<Uuid, LetterState>> {
     let left_alone = left_by_sweep(tx);
     let swept = Images::of(sql!("service/writes/dispositions/swept.sql"), |give| {
         give.bind(ids.to_vec())
@@ -162,23 +161,27 @@ pub async fn sweep(
     change(tx, "sweep the dead letters", &swept).await
 }
 
-/// Gives dead letters the values of their images; gives each as it is then.
-async fn change(tx: &mut AuditedTx<'_>, doing: &str, images: &Images<'_>) -> Result<BTreeMap<Uuid, Left>> {
-    let changed = images.give(tx, doing, "wh_dead_letters", &DECIDED).await?;
+/// Updates dead letters from `images`, and returns their new states.
+async fn change(
+    tx: &mut AuditedTx<'_>,
+    doing: &str,
+    images: &Images<'_>,
+) -> Result<BTreeMap<Uuid, LetterState>> {
+    let changed = images.update(tx, doing, "wh_dead_letters", &DECIDED).await?;
     left(tx, &changed).await
 }
 
-/// Dead letters as they are, in what operators and recovery change of them.
-pub(super) async fn left(tx: &mut ReadTx<'_>, ids: &BTreeSet<Uuid>) -> Result<BTreeMap<Uuid, Left>> {
+/// Reads the columns of dead letters that operators and recovery change.
+pub(super) async fn left(tx: &mut ReadTx<'_>, ids: &BTreeSet<Uuid>) -> Result<BTreeMap<Uuid, LetterState>> {
     let look = statement(sql!("service/writes/dead_letters/state.sql"))
         .bind(ids.iter().copied().collect::<Vec<_>>());
     let states: Vec<State> = tx.rows("look at the dead letters", look).await?;
-    let left = |row: State| (row.id, Left { next_recovery_at: row.next_recovery_at, state: row.state.0 });
+    let left =
+        |row: State| (row.id, LetterState { next_recovery_at: row.next_recovery_at, state: row.state.0 });
     Ok(states.into_iter().map(left).collect())
 }
 
-/// When the service would have recovered dead letters, had no operation of ours held them or given them up;
-/// none for those that no such operation touched.
+/// When dead letters were due before one of our operations held them or gave them up. Others are omitted.
 pub async fn before_keeping(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Option<Instant>>> {
     if !tx.capabilities().operator_schema {
         return Ok(BTreeMap::new());
@@ -186,12 +189,12 @@ pub async fn before_keeping(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMa
     let service = tx.capabilities().service.clone();
     let before =
         statement(sql!("service/writes/dispositions/before_keeping.sql")).bind(ids.to_vec()).bind(service);
-    let before: Vec<Before> = tx.rows("look up when they were due", before).await?;
+    let before: Vec<PreviousSchedule> = tx.rows("look up when they were due", before).await?;
     Ok(before.into_iter().map(|row| (row.id, row.next_recovery_at)).collect())
 }
 
 #[derive(FromRow)]
-struct Before {
+struct PreviousSchedule {
     id: Uuid,
     next_recovery_at: Option<Instant>,
 }

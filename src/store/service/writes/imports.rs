@@ -1,4 +1,4 @@
-//! Dead letters that come in from an export.
+//! Imports dead letters from an export.
 
 use std::collections::BTreeMap;
 
@@ -14,12 +14,10 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::statement;
 use crate::store::service::dead_letter_copies::Arrival;
 
-/// Puts dead letters of `messages` into the table as an export wrote them. `hold`: those that are not settled come in held, with this
-/// line in their notes. Gives those that came in, each with the columns by
-/// which an undo knows it; one that is there already, or whose message the broker brought already, does not come in.
+/// Inserts exported dead letters, and returns the state of each new one for a later undo.
 ///
-/// # Errors
-/// Failed (1) where one came out otherwise; what the database runs into.
+/// With `hold`, unsettled ones are inserted as held, with `entry` in their notes. A dead letter is skipped if it
+/// exists, or if the broker already delivered its message. Fails (1) if a stored row differs from the export.
 pub async fn import(
     tx: &mut AuditedTx<'_>,
     lines: &[String],
@@ -32,7 +30,7 @@ pub async fn import(
         import.bind(lines.to_vec()).bind(hold).bind(entry.actor.to_owned()).bind(entry.text.to_owned())
     });
     let doing = "put the dead letters into the table";
-    let came = imported.put_in(tx, doing, "wh_dead_letters", &Columns::Known).await?;
+    let came = imported.insert(tx, doing, "wh_dead_letters", &Columns::Known).await?;
     linked::restore(tx, others).await?;
     let came = dispositions::left(tx, &came).await?;
     let came: BTreeMap<Uuid, Value> = came.into_iter().map(|(id, left)| (id, left.state)).collect();
@@ -44,7 +42,7 @@ pub async fn import(
     });
     match other {
         Some(one) => {
-            Err(compared::otherwise(&format!("dead letter {} is not as it was exported", one.dead_letter_id)))
+            Err(compared::deviation(&format!("dead letter {} is not as it was exported", one.dead_letter_id)))
         }
         None => Ok(came),
     }

@@ -1,5 +1,7 @@
-//! Dead letters that a new one of the same message settles by itself: since October 2026 a trigger makes held ones of those
-//! that were recovered (facts §1.9, §6.32). What puts a dead letter into the table keeps or records them.
+//! Older dead letters that are settled when their message gets a new one.
+//!
+//! Since October 2026, a trigger changes the recovered ones to held (facts §1.9, §6.32). Code that inserts a dead
+//! letter must preserve or record them.
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -18,7 +20,7 @@ struct Image {
     image: Json<Value>,
 }
 
-/// The dead letters that new ones of these messages would settle, as they are; none where the service has no such rule.
+/// Images of the dead letters that new ones for these messages would settle. Empty if the service has no such trigger.
 pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> {
     if messages.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(Vec::new());
@@ -28,7 +30,7 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
 
-/// Leaves dead letters as [`look`] found them, where nobody decided about them since. Gives those that it changed.
+/// Restores the images from [`look`], except where somebody has made a decision since. Returns the changed ids.
 pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<Uuid>> {
     if images.is_empty() {
         return Ok(Vec::new());
@@ -38,7 +40,7 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
     dead_letters::lock(tx, &letters, true).await?;
     let restored =
         Images::of(sql!("service/writes/dead_letters/relinked.sql"), |give| give.bind(images.clone()))
-            .give(tx, "restore the other dead letters of the messages", "wh_dead_letters", &DECIDED)
+            .update(tx, "restore the other dead letters of the messages", "wh_dead_letters", &DECIDED)
             .await?;
     Ok(restored.into_iter().collect())
 }

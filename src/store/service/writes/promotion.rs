@@ -1,5 +1,5 @@
-//! Moving work rows to the dead letters by the service's own function, with the row's own error exactly
-//! once, and the generation that they get (facts §3.1).
+//! Moves work rows to the dead letters with the service's own function. Finds their generation, and ensures that each
+//! keeps its row's error exactly once (facts §3.1).
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,10 +14,9 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 use crate::store::service::instances;
 
-/// Rows of one table that are to be moved, one entry a row.
+/// The rows to move from one table, as parallel lists.
 #[derive(Clone, Debug, Default)]
 pub struct Move {
-    /// The rows.
     pub ids: Vec<Uuid>,
     /// The ids that their dead letters get.
     pub dead_letter_ids: Vec<Uuid>,
@@ -30,8 +29,7 @@ struct Generation {
     generation: String,
 }
 
-/// The generation of the newest dead letter of the service; where there is none, the application that
-/// last migrated the schema.
+/// The generation of the service's newest dead letter, or else the application that last migrated the schema.
 pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let capabilities = tx.capabilities();
     let several = capabilities.services.len() > 1;
@@ -40,7 +38,7 @@ pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let doing = "look up the generation";
     let mut found: Option<Generation> = None;
     if several {
-        // Others' dead letters are in the table, or were copied into it (facts §0).
+        // The table may contain other services' dead letters, or copies of them (facts §0).
         found = tx.optional(doing, statement(sql!("service/writes/promote/generation_of_own.sql"))).await?;
     }
     if found.is_none() && !shared {
@@ -58,10 +56,7 @@ struct Library {
     version: Option<String>,
 }
 
-/// The version of Whizbang that all live instances run, where they all say the same.
-///
-/// # Errors
-/// What the database runs into.
+/// The Whizbang version of the live instances, if they all report the same one.
 pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let find = statement(sql!("service/writes/promote/library_versions.sql")).bind(live);
@@ -69,10 +64,7 @@ pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     Ok(if versions.len() == 1 { versions.remove(0).version } else { None })
 }
 
-/// Those of these events that the event store does not have.
-///
-/// # Errors
-/// What the database runs into.
+/// The events that are missing from the event store.
 pub async fn events_gone(tx: &mut ReadTx<'_>, events: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     if events.is_empty() {
         return Ok(BTreeSet::new());
@@ -87,8 +79,8 @@ struct Moved {
     moved: Option<Uuid>,
 }
 
-/// Moves the rows, each by one call of the service's function. Gives why not for each that was not moved
-/// as expected; such a row is as it was before.
+/// Calls the service's function for each row. Returns the reason for each row that did not move as expected. Those rows
+/// are unchanged.
 pub async fn move_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -98,7 +90,7 @@ pub async fn move_rows(
     if attempt(tx, table, rows, generation).await?.is_ok() {
         return Ok(BTreeMap::new());
     }
-    // One of them was not: each for itself, so that the others still move.
+    // At least one failed. Retry them one by one, so that the others still move.
     let mut refused = BTreeMap::new();
     for ((&id, &dead_letter_id), &reason) in
         rows.ids.iter().zip(&rows.dead_letter_ids).zip(&rows.failure_reasons)
@@ -112,7 +104,7 @@ pub async fn move_rows(
     Ok(refused)
 }
 
-/// All of the rows or none; the inner error says why none.
+/// Moves all rows or none. The inner error is the reason for none.
 async fn attempt(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -142,9 +134,8 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
             .bind(rows.failure_reasons.clone())
             .bind(generation.to_owned())
     };
-    // The function began to append the row's own error in the same weeks in which redeliveries came to be
-    // counted (facts §0: 118 to 121); its text cannot be asked, that column can. Where this guess fails,
-    // `mend_texts` puts it right.
+    // The function began to append the row's own error at about the time this column was added (facts §0: 118 to 121).
+    // We can detect the column but not the function's behaviour. If the guess is wrong, `mend_texts` corrects it.
     let appends = tx.capabilities().column("wh_message_deduplication", "observation_count");
     match table {
         WorkTable::Outbox => bound(sql!("service/writes/promote/move_own_error_outbox.sql")),
@@ -154,8 +145,7 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
     }
 }
 
-/// Sees to it that the error of each new dead letter is the row's own, once, whatever the service's
-/// function made of it.
+/// Ensures that each new dead letter has its row's error exactly once, whatever the service's function stored.
 pub async fn mend_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
     let find = statement(sql!("service/writes/promote/other_texts.sql")).bind(operation);
@@ -164,23 +154,20 @@ pub async fn mend_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Res
         return Ok(());
     }
     Images::of(sql!("service/writes/promote/mended_texts.sql"), |give| give.bind(operation).bind(ids.clone()))
-        .give(tx, "keep the errors of the rows", "wh_dead_letters", &ERROR)
+        .update(tx, "keep the errors of the rows", "wh_dead_letters", &ERROR)
         .await
         .map(drop)
 }
 
-/// What a dead letter says of its error.
+/// The columns that describe a dead letter's error.
 const ERROR: [&str; 3] = ["error_text", "error_fingerprint", "error_fingerprint_version"];
 
-/// Looks whether the rows became these dead letters as planned, and whether the service settled the older ones, from which it
-/// would put their messages back.
-///
-/// # Errors
-/// Failed (1) where that is not so.
+/// Fails (1) unless the rows became these dead letters as planned and the service settled the older ones, from which it
+/// would otherwise recover the messages.
 pub async fn check(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
     let look = statement(sql!("service/writes/promote/came_out.sql"))
         .bind(tx.operation_id())
         .bind(letters.to_vec())
         .bind(tx.capabilities().recovery().follows_message);
-    compared::expect_nothing(tx, look).await
+    compared::expect_no_deviations(tx, look).await
 }

@@ -13,41 +13,33 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::service::columns;
 
-/// What a purge recorded of a dead letter.
+/// A dead letter as recorded by a purge.
 #[derive(Clone, Debug, FromRow)]
 pub struct Purged {
-    /// Its number in the purge.
     pub ordinal: i32,
-    /// The dead letter.
     pub dead_letter_id: Uuid,
-    /// The table of its message.
     pub source_table: String,
-    /// Its message.
     pub message_id: Uuid,
-    /// Its stream.
     pub stream_id: Option<Uuid>,
     /// Whether the record still has the row.
     pub kept: bool,
-    /// Whether it had been recovered; else it was given up.
+    /// Whether it was recovered rather than given up.
     pub recovered: bool,
-    /// Whether a dead letter with its id is there now.
+    /// Whether a dead letter with this id exists now.
     pub there: bool,
     /// Fields of the row that the table has no columns for.
     pub fields: Vec<String>,
 }
 
-/// Deletes those of these dead letters that are recovered or given up; gives their ids. Their rows must have been
-/// recorded.
+/// Deletes the recovered or given-up dead letters among `ids`, and returns their ids. Their before-images must already
+/// be recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let look = statement(sql!("service/writes/dead_letters/purgeable.sql")).bind(ids.to_vec());
     let finished: Vec<Uuid> = tx.ids("look which dead letters are finished", look).await?;
     rows::remove(tx, "delete the dead letters", "wh_dead_letters", finished).await
 }
 
-/// What the operation `purge` of this service purged of these dead letters.
-///
-/// # Errors
-/// Schema (7) without our own schema, or where the service keeps no dead letters.
+/// Looks up these dead letters in the record of the operation `purge`.
 pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Purged>> {
     tx.capabilities().require_dead_letters()?;
     tx.capabilities().require_operator_schema()?;
@@ -60,17 +52,15 @@ pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BT
     Ok(found.into_iter().map(|row| (row.dead_letter_id, row)).collect())
 }
 
-/// Inserts these dead letters as the operation `purge` recorded them; gives the ids of those that were not there.
-///
-/// # Errors
-/// Failed (1) where one came out otherwise.
+/// Reinserts purged dead letters that do not exist, and returns their ids. Fails (1) if a stored row differs from the
+/// record.
 pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = purged.iter().map(|purged| purged.message_id).collect();
     let others = linked::look(tx, &messages).await?;
     let ordinals: Vec<i32> = purged.iter().map(|purged| purged.ordinal).collect();
     let columns = Columns::Recorded(columns::of_images(tx, purge, &ordinals).await?);
     let restored = Images::recorded(purge, ordinals.iter().map(|&ordinal| (ordinal, json!({}))))
-        .put_in(tx, "restore the dead letters", "wh_dead_letters", &columns)
+        .insert(tx, "restore the dead letters", "wh_dead_letters", &columns)
         .await?;
     linked::restore(tx, others).await?;
     let came = purged.iter().filter(|purged| restored.contains(&purged.dead_letter_id));

@@ -1,6 +1,7 @@
-//! Replay through the service's own recovery, which keeps what a message was since October 2026 (facts §3.4, §12): its
-//! dead letter is completed and made pending, the service's function puts the message back, and this gives it its place.
-//! The dead letter stays linked to the message, and the service settles it when that was handled.
+//! Replays through the service's own recovery, which has preserved whole messages since October 2026 (facts §3.4, §12).
+//!
+//! We complete the dead letter and make it pending, call the service's function, and then position the message in its
+//! stream. The dead letter stays linked to the message, and the service settles it once the message is handled.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +10,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::compared;
-use super::dispositions::{self, Left};
+use super::dispositions::{self, LetterState};
 use super::replay::{self, Replayed, about};
 use super::rows::Images;
 use super::undo::DECIDED;
@@ -29,18 +30,15 @@ struct Recovered {
 }
 
 #[derive(FromRow)]
-struct Share {
+struct StreamPartition {
     partition_number: i32,
     hash: i32,
 }
 
-/// Into how many partitions the service shares its streams out, as those show that it has now.
-///
-/// # Errors
-/// Schema (7) where they show no such number.
+/// Infers the service's partition count from its current streams. Fails with schema (7) if they do not reveal it.
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     let look = statement(sql!("service/writes/replay/partitions.sql"));
-    let shares: Vec<Share> = tx.rows("look at the partitions of the streams", look).await?;
+    let shares: Vec<StreamPartition> = tx.rows("look at the partitions of the streams", look).await?;
     let shares: Vec<(i32, i32)> =
         shares.into_iter().map(|share| (share.hash, share.partition_number)).collect();
     partitions::count(&shares).ok_or_else(|| {
@@ -49,10 +47,8 @@ pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     })
 }
 
-/// Has the service put messages back into `table`, and gives them their places.
-///
-/// # Errors
-/// Failed (1) when the service declines one of them, or made something else of it than was planned.
+/// Has the service put messages back into `table`, then positions them. Fails (1) if it declines one or the result
+/// differs from the plan.
 pub async fn recover(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -61,12 +57,12 @@ pub async fn recover(
 ) -> Result<()> {
     let letters: Vec<Uuid> = replays.iter().map(|one| one.dead_letter_id).collect();
     if table == WorkTable::Outbox {
-        // The priority is the message's own; the last argument is about rows that this program makes.
+        // The message keeps its own priority. The last argument only affects rows that we insert ourselves.
         Images::of(
             concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/replay/completed.sql")),
             |give| about(give, replays).bind(false),
         )
-        .give(tx, "complete the dead letters", "wh_dead_letters", &["envelope"])
+        .update(tx, "complete the dead letters", "wh_dead_letters", &["envelope"])
         .await?;
     }
     let pending = statement(sql!("service/writes/replay/make_pending.sql")).bind(letters.clone()).bind(false);
@@ -107,24 +103,24 @@ pub async fn recover(
             statement(sql!("service/writes/replay/came_out_linked_perspective.sql")).bind(letters)
         }
     };
-    compared::expect_nothing(tx, linked).await
+    compared::expect_no_deviations(tx, linked).await
 }
 
-/// Asks the service to put messages back by itself, which alone knows what an inbox message is: their dead letters are due, with all
-/// their recoveries before them, for with none left they would be held at once.
+/// Makes dead letters due so that the running service recovers them, since only it knows what an inbox message is.
+/// Their recovery attempts are reset, because with none left they would be held immediately.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
     let pending = statement(sql!("service/writes/replay/make_pending.sql")).bind(letters.to_vec()).bind(true);
     tx.execute("make the dead letters pending", pending).await?;
     let asked = json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
     let given = Images::named(letters.iter().map(|&letter| (letter, asked.clone())))
-        .give(tx, "hand the dead letters to the service", "wh_dead_letters", &DECIDED)
+        .update(tx, "hand the dead letters to the service", "wh_dead_letters", &DECIDED)
         .await?;
     let left = dispositions::left(tx, &given).await?;
-    let due = |left: &&Left| left.state["recovery_status"] == RecoveryStatus::PENDING.as_i32();
+    let due = |left: &&LetterState| left.state["recovery_status"] == RecoveryStatus::PENDING.as_i32();
     if left.values().filter(due).count() == letters.len() {
         Ok(())
     } else {
-        Err(compared::otherwise("a dead letter is not due that the service was to recover"))
+        Err(compared::deviation("a dead letter is not due that the service was to recover"))
     }
 }
 
@@ -137,16 +133,16 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed], letters: &[Uuid]) -
         (one.message_id, given)
     };
     Images::named(replays.iter().map(given))
-        .give(tx, "give the messages their places", "wh_outbox", &["created_at", "emission_position"])
+        .update(tx, "give the messages their places", "wh_outbox", &["created_at", "emission_position"])
         .await?;
     if tx.capabilities().column("wh_outbox", "emission_position") {
         let look = statement(sql!("service/writes/replay/position_taken.sql")).bind(letters.to_vec());
-        compared::expect_nothing(tx, look).await?;
+        compared::expect_no_deviations(tx, look).await?;
     }
     Ok(())
 }
 
-/// Dead letters as recovery left them, by which an undo knows whether somebody went on since.
+/// Images of dead letters after recovery, which an undo uses to detect later changes.
 pub async fn left(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, serde_json::Value>> {
     let look = statement(sql!("service/writes/replay/superseded.sql")).bind(ids.to_vec());
     let images: Vec<super::replay::Image> = tx.rows("look at the dead letters", look).await?;

@@ -1,5 +1,5 @@
-//! Replay: dead letters back into their work tables by one INSERT .. SELECT a table, and the dead letters
-//! left as the service's own recovery leaves them. Bodies never leave the database.
+//! Replays dead letters with one INSERT .. SELECT per work table, and marks them as the service's own recovery would.
+//! Bodies never leave the database.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,7 +9,7 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::compared;
-use super::dispositions::{self, Left};
+use super::dispositions::{self, LetterState};
 use super::rows::{self, Columns, Images};
 use super::undo::{DECIDED, REPLAYED};
 use crate::domain::status::RecoveryStatus;
@@ -26,20 +26,18 @@ struct Locked {
 }
 
 #[derive(FromRow)]
-struct Here {
+struct RecoveryObserves {
     here: bool,
 }
 
 /// A message to put back.
 #[derive(Clone, Debug)]
 pub struct Replayed {
-    /// The dead letter.
     pub dead_letter_id: Uuid,
-    /// Its message.
     pub message_id: Uuid,
     /// created_at or received_at.
     pub placed_at: Instant,
-    /// Its place in its stream, where the schema stores places and it is not the last.
+    /// The position in the stream, if the schema stores positions and the message does not go last.
     pub position: Option<i64>,
     /// Operation and item of the before-image.
     pub image: Option<(Uuid, i32)>,
@@ -56,8 +54,8 @@ pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()
     tx.execute("wait for another replay into the stream", lock).await.map(drop)
 }
 
-/// Locks the dead letters that a replay of these ids may change, and the streams that their messages go into, without
-/// waiting for what others hold; gives those that are locked now.
+/// Locks the dead letters that replaying `ids` may change, and their streams. Skips dead letters that other sessions
+/// hold, and returns the locked ones.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let lock = statement(concat!(sql!("service/replay/asked.sql"), sql!("service/writes/replay/lock.sql")))
         .bind(ids.to_vec())
@@ -68,10 +66,8 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>
     Ok(locked.into_iter().map(|row| row.id).collect())
 }
 
-/// Puts messages into `table`; gives those that went in. The rest was there already.
-///
-/// # Errors
-/// Failed (1) where one came out otherwise than planned; what the database runs into.
+/// Inserts messages into `table` and returns their ids, skipping those that exist. Fails (1) if a row differs from the
+/// plan.
 pub async fn put_back(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -82,7 +78,7 @@ pub async fn put_back(
         concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/replay/rows.sql")),
         |insert| about(insert, replays).bind(restore_priority),
     )
-    .put_in(tx, "put the messages back", table.wh_name(), &Columns::Known)
+    .insert(tx, "put the messages back", table.wh_name(), &Columns::Known)
     .await?;
     let went_in: Vec<&Replayed> = replays.iter().filter(|one| inserted.contains(&one.message_id)).collect();
     if went_in.len() != inserted.len() {
@@ -92,10 +88,7 @@ pub async fn put_back(
     Ok(inserted)
 }
 
-/// Looks whether messages came into `table` as planned.
-///
-/// # Errors
-/// Failed (1) where one did not.
+/// Fails (1) unless the messages are in `table` as planned.
 pub(in crate::store) async fn check(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -115,10 +108,10 @@ pub(in crate::store) async fn check(
         times.push(one.placed_at);
         positions.push(one.position);
     }
-    compared::expect_nothing(tx, statement(sql).bind(letters).bind(times).bind(positions)).await
+    compared::expect_no_deviations(tx, statement(sql).bind(letters).bind(times).bind(positions)).await
 }
 
-/// The arguments of statements that begin with `service/writes/replay/replayed.sql`, without the last.
+/// Binds all but the last parameter of `service/writes/replay/replayed.sql`.
 pub(in crate::store) fn about<'q>(statement: Statement<'q>, replays: &[Replayed]) -> Statement<'q> {
     statement
         .bind(replays.iter().map(|one| one.dead_letter_id).collect::<Vec<_>>())
@@ -128,22 +121,19 @@ pub(in crate::store) fn about<'q>(statement: Statement<'q>, replays: &[Replayed]
         .bind(replays.iter().map(|one| Json(one.inferred.clone())).collect::<Vec<_>>())
 }
 
-/// Leaves dead letters as the service's own recovery leaves them, whose messages went in.
-///
-/// # Errors
-/// Failed (1) when a dead letter was not settled whose message went in.
+/// Marks replayed dead letters as recovered, as the service would. Fails (1) if one does not end up recovered.
 pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()> {
     let settled =
         Images::of(sql!("service/writes/replay/settled.sql"), |give| give.bind(dead_letters.to_vec()))
-            .give(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
+            .update(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
             .await?;
     let left = dispositions::left(tx, &settled).await?;
-    let recovered = |left: &&Left| {
+    let recovered = |left: &&LetterState| {
         left.state["recovery_status"] == RecoveryStatus::RECOVERED.as_i32()
             && !left.state["recovered_at"].is_null()
     };
     if left.values().filter(recovered).count() != dead_letters.len() {
-        return Err(compared::otherwise("a message went in whose dead letter is not recovered"));
+        return Err(compared::deviation("a message went in whose dead letter is not recovered"));
     }
     Ok(())
 }
@@ -154,11 +144,10 @@ pub(super) struct Image {
     pub image: Json<Value>,
 }
 
-/// Gives up dead letters in favour of the ones that are replayed, each with a note. Gives each as it was,
-/// without its body, which stays.
+/// Gives up dead letters in favour of the replayed ones, with a note. Returns their before-images, without the
+/// unchanged bodies.
 ///
-/// # Errors
-/// Bug (70) when one could not be given up: the message would run twice.
+/// Failing to give one up is a bug (70), because its message would run twice.
 pub async fn supersede(
     tx: &mut AuditedTx<'_>,
     given_up: &[Uuid],
@@ -175,7 +164,7 @@ pub async fn supersede(
     let noted = Images::of(sql!("service/writes/replay/noted_superseded.sql"), |give| {
         give.bind(given_up.to_vec()).bind(replayed.to_vec()).bind(operation)
     })
-    .give(tx, "note why they are given up", "wh_dead_letters", &DECIDED)
+    .update(tx, "note why they are given up", "wh_dead_letters", &DECIDED)
     .await?;
     if noted.len() != given_up.len() {
         return Err(Error::bug("an older dead letter could not be given up"));
@@ -183,7 +172,7 @@ pub async fn supersede(
     Ok(images.into_iter().map(|row| (row.id, row.image.0)).collect())
 }
 
-/// How often a message was seen, and is said to have been now.
+/// A message's observation count before and after a replay.
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct Observed {
     id: Uuid,
@@ -192,14 +181,12 @@ pub struct Observed {
 }
 
 impl Observed {
-    /// For the record.
     pub fn recorded(self) -> Value {
         json!({"before": self.before, "after": self.after})
     }
 }
 
-/// Counts inbox messages as seen once more where the service's own recovery does so, or starts counting anew.
-/// Gives what was counted before and is now, by message.
+/// Resets the observation counts of inbox messages, or increments them if the service's own recovery would.
 pub async fn observe(
     tx: &mut AuditedTx<'_>,
     messages: &[Uuid],
@@ -209,7 +196,7 @@ pub async fn observe(
         return Ok(BTreeMap::new());
     }
     let ask = statement(sql!("service/writes/replay/recovery_observes.sql"));
-    let recovery_observes: Here = tx.row("look at the service's functions", ask).await?;
+    let recovery_observes: RecoveryObserves = tx.row("look at the service's functions", ask).await?;
     if !reset && !recovery_observes.here {
         return Ok(BTreeMap::new());
     }
@@ -217,7 +204,7 @@ pub async fn observe(
     let observe = statement(sql!("service/writes/replay/observed.sql")).bind(messages.to_vec()).bind(reset);
     let observed: Vec<Observed> = tx.rows("look how often the messages were seen", observe).await?;
     Images::named(observed.iter().map(|row| (row.id, json!({"observation_count": row.after}))))
-        .give(tx, "count the observation", "wh_message_deduplication", &["observation_count"])
+        .update(tx, "count the observation", "wh_message_deduplication", &["observation_count"])
         .await?;
     Ok(observed.into_iter().map(|row| (row.id, row)).collect())
 }

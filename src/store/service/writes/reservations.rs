@@ -1,11 +1,11 @@
-//! Dead letters that are held for the operation of the transaction until it comes to them.
+//! Holds dead letters until the transaction's operation reaches them.
 
 use serde_json::{Value, json};
 use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::compared::otherwise;
+use super::compared::deviation;
 use super::dispositions::Entry;
 use super::rows::Images;
 use super::undo::DECIDED;
@@ -15,11 +15,11 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::statement;
 use crate::store::service::dead_letters;
 
-/// What became of some members of the operation.
+/// The result of reserving one batch of members.
 pub(in crate::store) struct Portion {
-    /// The last of them; `None` where there was none left.
+    /// The last ordinal, or `None` if no members were left.
     pub last: Option<i32>,
-    /// How many dead letters are held for it.
+    /// The number of dead letters reserved.
     pub held: usize,
 }
 
@@ -35,7 +35,7 @@ struct Reserved {
     notes: String,
 }
 
-/// Holds those of the next `limit` members from the ordinal `from` on that nobody holds for good, over deploys too.
+/// Reserves the next `limit` members from ordinal `from`, skipping those held indefinitely. The hold survives deploys.
 pub(in crate::store) async fn reserve(
     tx: &mut AuditedTx<'_>,
     from: i32,
@@ -69,22 +69,22 @@ pub(in crate::store) async fn reserve(
         (one.id, held)
     };
     let held = Images::named(reserved.iter().map(hold))
-        .give(tx, "hold the dead letters", "wh_dead_letters", &DECIDED)
+        .update(tx, "hold the dead letters", "wh_dead_letters", &DECIDED)
         .await?;
     if held.len() != reserved.len() {
-        return Err(otherwise("a dead letter could not be held for the operation"));
+        return Err(deviation("a dead letter could not be held for the operation"));
     }
     Ok(Portion { last: Some(last.ordinal), held: held.len() })
 }
 
 #[derive(FromRow)]
-struct Kept {
+struct SavedState {
     id: Uuid,
     reserved: Json<Value>,
 }
 
-/// Gives back what is reserved of these members, or of the next `limit`. Gives how many members had something reserved, and how
-/// many dead letters were given back.
+/// Releases the reservations of these members, or of the next `limit`. Returns the number of members that had one, and
+/// the number of dead letters released.
 pub(in crate::store) async fn give_back(
     tx: &mut AuditedTx<'_>,
     ordinals: Option<&[i32]>,
@@ -94,7 +94,7 @@ pub(in crate::store) async fn give_back(
         .bind(tx.operation_id())
         .bind(ordinals.map(<[i32]>::to_vec))
         .bind(limit);
-    let kept: Vec<Kept> = tx.rows("look at what was reserved", forget).await?;
+    let kept: Vec<SavedState> = tx.rows("look at what was reserved", forget).await?;
     if kept.is_empty() {
         return Ok((0, 0));
     }
@@ -104,7 +104,7 @@ pub(in crate::store) async fn give_back(
     let given_back = Images::of(sql!("service/writes/dispositions/given_back.sql"), |give| {
         give.bind(ids.clone()).bind(images.clone())
     })
-    .give(tx, "give back what was reserved", "wh_dead_letters", &DECIDED)
+    .update(tx, "give back what was reserved", "wh_dead_letters", &DECIDED)
     .await?;
     Ok((ids.len(), given_back.len()))
 }

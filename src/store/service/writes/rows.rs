@@ -1,5 +1,5 @@
-//! The statements that change rows of the service's tables: they give values to rows, put rows in, and remove them, by key and by the
-//! names of columns, whatever the table. They judge nothing: whoever calls them holds the locks and has looked at the rows.
+//! Generic update, insert and delete for the service's tables, by key and column name. The caller must hold the locks
+//! and have checked the rows.
 
 use std::collections::BTreeSet;
 
@@ -11,21 +11,21 @@ use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::Statement;
 use crate::store::service::capabilities::Capabilities;
-use crate::store::service::columns::{Written, is_known};
+use crate::store::service::columns::{TableSql, is_known};
 
-/// Rows by their keys, each with the values that it gets: the beginning of a statement, which says where they come from.
+/// The `WITH` clause that supplies the keys and new values for an update or insert.
 pub(in crate::store) struct Images<'a> {
     sql: &'static str,
     bind: Box<dyn for<'q> Fn(Statement<'q>) -> Statement<'q> + 'a>,
 }
 
 impl<'a> Images<'a> {
-    /// Those that a file defines as `given`; `bind` gives it its arguments.
+    /// Images from a file that defines `given`. `bind` binds its parameters.
     pub fn of(sql: &'static str, bind: impl for<'q> Fn(Statement<'q>) -> Statement<'q> + 'a) -> Self {
         Self { sql, bind: Box::new(bind) }
     }
 
-    /// These.
+    /// Images from explicit keys and values.
     pub fn named(rows: impl Iterator<Item = (Uuid, Value)>) -> Images<'static> {
         let (keys, values): (Vec<Uuid>, Vec<Value>) = rows.unzip();
         Images::of(sql!("service/writes/rows/named.sql"), move |give| {
@@ -33,7 +33,7 @@ impl<'a> Images<'a> {
         })
     }
 
-    /// Rows as an operation recorded them before it changed them: its items, each with what it gets besides.
+    /// The before-images of an operation's items, each with values that override it.
     pub fn recorded(operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Images<'static> {
         let (ordinals, besides): (Vec<i32>, Vec<Value>) = items.unzip();
         Images::of(sql!("service/writes/rows/recorded.sql"), move |give| {
@@ -41,8 +41,8 @@ impl<'a> Images<'a> {
         })
     }
 
-    /// Gives rows of `table` those of these columns that it has. Gives the keys of the rows that are there.
-    pub async fn give(
+    /// Updates `columns`, ignoring any that `table` lacks. Returns the keys of the updated rows.
+    pub async fn update(
         &self,
         tx: &mut AuditedTx<'_>,
         doing: &str,
@@ -51,13 +51,13 @@ impl<'a> Images<'a> {
     ) -> Result<BTreeSet<Uuid>> {
         let has = tx.capabilities().columns(table).filter(|column| columns.contains(column));
         let sql =
-            Written::on(&[self.sql, sql!("service/writes/rows/give.sql")].concat(), table).columns("", has);
+            TableSql::on(&[self.sql, sql!("service/writes/rows/give.sql")].concat(), table).columns("", has);
         self.run(tx, doing, &sql).await
     }
 
-    /// Gives rows of a work table those of these columns that say how its work stands; of a split inbox its second half has them. Gives
-    /// the keys of the rows that are there, and whole.
-    pub async fn give_work(
+    /// Updates the work state columns, which a split inbox keeps in `wh_inbox_state`. Returns the keys of the updated
+    /// rows, which excludes inbox rows without a state row.
+    pub async fn update_work(
         &self,
         tx: &mut AuditedTx<'_>,
         doing: &str,
@@ -65,13 +65,13 @@ impl<'a> Images<'a> {
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
         if table == WorkTable::Inbox && tx.capabilities().split_inbox() {
-            return self.give(tx, doing, "wh_inbox_state", columns).await;
+            return self.update(tx, doing, "wh_inbox_state", columns).await;
         }
-        self.give(tx, doing, table.wh_name(), columns).await
+        self.update(tx, doing, table.wh_name(), columns).await
     }
 
-    /// Puts rows into `table`, with the columns that `writes` names. Gives the keys of those that were not there.
-    pub async fn put_in(
+    /// Inserts rows with the columns that `writes` selects, skipping those that exist. Returns the inserted keys.
+    pub async fn insert(
         &self,
         tx: &mut AuditedTx<'_>,
         doing: &str,
@@ -80,25 +80,25 @@ impl<'a> Images<'a> {
     ) -> Result<BTreeSet<Uuid>> {
         let capabilities = tx.capabilities();
         let sql = if table == "wh_inbox" && capabilities.split_inbox() {
-            Written::on(&[self.sql, sql!("service/writes/rows/put_in_inbox.sql")].concat(), table)
+            TableSql::on(&[self.sql, sql!("service/writes/rows/put_in_inbox.sql")].concat(), table)
                 .columns("state_", writes.of(capabilities, "wh_inbox_state"))
         } else {
-            Written::on(&[self.sql, sql!("service/writes/rows/put_in.sql")].concat(), table)
+            TableSql::on(&[self.sql, sql!("service/writes/rows/put_in.sql")].concat(), table)
         };
         let sql = sql.columns("", writes.of(capabilities, table)).bodies(capabilities);
         self.run(tx, doing, &sql).await
     }
 
-    async fn run(&self, tx: &mut AuditedTx<'_>, doing: &str, sql: &Written) -> Result<BTreeSet<Uuid>> {
+    async fn run(&self, tx: &mut AuditedTx<'_>, doing: &str, sql: &TableSql) -> Result<BTreeSet<Uuid>> {
         tx.ids(doing, (self.bind)(sql.statement())).await
     }
 }
 
-/// The columns that a row gets which is put in; all others get their defaults.
+/// The columns that an insert writes. All others get their defaults.
 pub(in crate::store) enum Columns {
     /// Those that this program knows.
     Known,
-    /// These, of which there may be others than it knows.
+    /// These columns, including any that this program does not know.
     Recorded(BTreeSet<String>),
 }
 
@@ -111,8 +111,8 @@ impl Columns {
     }
 }
 
-/// Locks rows of `table`, in the order in which everybody does. `wait`: for as long as the lock timeout allows; otherwise rows that
-/// others hold are left out. Gives the keys of those that are locked now.
+/// Locks rows in the common lock order, and returns their keys. With `wait` it waits up to the lock timeout. Otherwise
+/// it skips rows that others hold.
 pub(in crate::store) async fn lock(
     tx: &mut AuditedTx<'_>,
     doing: &str,
@@ -129,17 +129,17 @@ pub(in crate::store) async fn lock(
     } else {
         sql!("service/writes/rows/lock.sql")
     };
-    let sql = Written::on(sql, table).held(wait);
+    let sql = TableSql::on(sql, table).held(wait);
     tx.ids(doing, sql.statement().bind(keys.to_vec())).await
 }
 
-/// Removes rows of `table`. Gives the keys of those that were there.
+/// Deletes rows and returns the keys that existed.
 pub(in crate::store) async fn remove(
     tx: &mut AuditedTx<'_>,
     doing: &str,
     table: &str,
     keys: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    let sql = Written::on(sql!("service/writes/rows/remove.sql"), table);
+    let sql = TableSql::on(sql!("service/writes/rows/remove.sql"), table);
     tx.ids(doing, sql.statement().bind(keys)).await
 }

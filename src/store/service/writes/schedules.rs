@@ -11,20 +11,20 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 
-/// Gives rows the schedule, the lease and the count that each is given. Gives the ids that were changed.
+/// Sets the schedule, lease and counters of each row. Returns the changed ids.
 pub async fn reschedule(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     rows: impl Iterator<Item = (Uuid, Value)>,
 ) -> Result<BTreeSet<Uuid>> {
-    Images::named(rows).give_work(tx, "change the schedules", table, &SCHEDULE).await
+    Images::named(rows).update_work(tx, "change the schedules", table, &SCHEDULE).await
 }
 
-/// What a change of the schedule, the lease or the count of a row may change.
+/// The schedule, lease and counter columns.
 pub(super) const SCHEDULE: [&str; 5] =
     ["scheduled_for", "instance_id", "lease_expiry", "attempts", "failures"];
 
-/// No lease, and with `attempts` none of the tries and failures.
+/// Values that clear the lease and, if `attempts` is set, the attempt and failure counts.
 pub(super) fn reset(attempts: bool) -> Value {
     let mut given = json!({"instance_id": null, "lease_expiry": null});
     if attempts {
@@ -34,10 +34,10 @@ pub(super) fn reset(attempts: bool) -> Value {
     given
 }
 
-/// Clears the leases of rows. Gives the ids that were changed.
+/// Clears leases and returns the changed ids.
 pub async fn release(tx: &mut AuditedTx<'_>, table: WorkTable, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     Images::named(ids.iter().map(|&id| (id, reset(false))))
-        .give_work(tx, "clear the leases", table, &SCHEDULE)
+        .update_work(tx, "clear the leases", table, &SCHEDULE)
         .await
 }
 
@@ -47,17 +47,17 @@ pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -
     renew_from(tx, &given).await
 }
 
-/// Gives inbox rows the time that their images have, in both halves.
+/// Sets `received_at` from `images`, in both tables of a split inbox.
 pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, images: &Images<'_>) -> Result<()> {
     for half in ["wh_inbox", "wh_inbox_state"] {
         if half == "wh_inbox" || tx.capabilities().split_inbox() {
-            images.give(tx, "give the rows a new time", half, &["received_at"]).await?;
+            images.update(tx, "give the rows a new time", half, &["received_at"]).await?;
         }
     }
     Ok(())
 }
 
-/// Gives inbox rows of era D the state row that they lack (facts §1.3). Gives the ids that got one.
+/// Inserts the missing state rows of an era D inbox (facts §1.3), and returns their ids.
 pub async fn give_state(
     tx: &mut AuditedTx<'_>,
     ids: &[Uuid],
@@ -75,7 +75,7 @@ pub async fn give_state(
     Images::of(sql!("service/writes/work_rows/states.sql"), |give| {
         give.bind(ids.to_vec()).bind(scheduled_for.to_vec())
     })
-    .put_in(
+    .insert(
         tx,
         "give the rows their state",
         "wh_inbox_state",

@@ -1,5 +1,5 @@
-//! A trial of the service's functions, for a schema that has what this program does not know: a made-up row is moved to the
-//! dead letters and back, as the plans of this program expect it, and nothing of it stays.
+//! A trial run of the service's functions, for schemas with unknown objects. It moves a dummy row to the dead letters
+//! and back, checks that this works as our plans assume, and rolls back.
 
 use serde_json::{Value, json};
 use sqlx::FromRow;
@@ -9,10 +9,10 @@ use uuid::Uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 use crate::store::postgres::session::{Access, Store, Trust};
-use crate::store::service::columns::Written;
+use crate::store::service::columns::TableSql;
 
 impl Trust {
-    /// Fails where the schema has what this program does not know, and the trial does not confirm what is expected of it.
+    /// Fails if the schema has unknown objects and does not pass the trial.
     pub async fn require(&self, tx: &mut ReadTx<'_>) -> Result<()> {
         if self.is_given() || tx.capabilities().unknown.is_empty() {
             return Ok(());
@@ -33,11 +33,7 @@ impl Trust {
 }
 
 impl Store {
-    /// Tries out whether the service's functions do what this program expects; nothing of it stays. Gives what does not
-    /// come out as expected.
-    ///
-    /// # Errors
-    /// What the connection runs into, and what the role may not do.
+    /// Runs the trial and rolls it back. Returns the unexpected behaviour, if any.
     pub async fn try_out(&mut self, service: &str) -> Result<Option<String>> {
         let mut tx = self.begin(Some(service), Access::Write).await?;
         let found = run(&mut tx).await;
@@ -46,8 +42,8 @@ impl Store {
     }
 }
 
-/// What a message is, which the service's own recovery keeps since October 2026 (facts §3.1).
-const KEPT: [&str; 11] = [
+/// The columns that the service's own recovery has preserved since October 2026 (facts §3.1).
+const PRESERVED_COLUMNS: [&str; 11] = [
     "destination",
     "message_type",
     "envelope_type",
@@ -62,24 +58,24 @@ const KEPT: [&str; 11] = [
 ];
 
 #[derive(FromRow)]
-struct Done {
+struct CallResult {
     done: bool,
 }
 
 #[derive(FromRow)]
-struct Made {
+struct RowImage {
     image: Json<Value>,
 }
 
 #[derive(FromRow)]
-struct Seen {
+struct TrialState {
     recovery_status: i32,
     operator_disposition: i32,
     image: Option<Json<Value>>,
 }
 
-/// Moves a made-up row to the dead letters, recovers it and moves it again; takes all of it back. Gives the first thing
-/// that is not as in one of the known eras (facts §10).
+/// Moves a dummy row to the dead letters, recovers it, moves it again and rolls back. Returns the first behaviour that
+/// matches no known era (facts §10).
 pub(in crate::store) async fn run(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     tx.control("set a savepoint", "SAVEPOINT trial").await?;
     let found = moved_and_recovered(tx).await;
@@ -98,7 +94,7 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let follows = tx.capabilities().recovery().follows_message;
     put_in(tx, message).await?;
     let row = statement(sql!("service/writes/trial/row.sql")).bind(message);
-    let Made { image: before } = tx.row("look at the row", row).await?;
+    let RowImage { image: before } = tx.row("look at the row", row).await?;
     if !done(tx, to_dead_letters(first, message)).await? {
         return Ok(Some("a row was not moved to the dead letters".to_owned()));
     }
@@ -119,7 +115,9 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
         let is = recovered.recovery_status;
         return Ok(Some(format!("a recovered dead letter had state {is}, not {state}")));
     }
-    if follows && let Some(changed) = KEPT.into_iter().find(|&column| before.get(column) != after.get(column))
+    if follows
+        && let Some(changed) =
+            PRESERVED_COLUMNS.into_iter().find(|&column| before.get(column) != after.get(column))
     {
         return Ok(Some(format!("a recovered message had another {changed} than before")));
     }
@@ -154,7 +152,7 @@ async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
     });
     let columns: Vec<&str> =
         image.as_object().into_iter().flatten().map(|(column, _)| column.as_str()).collect();
-    let insert = Written::on(
+    let insert = TableSql::on(
         concat!(sql!("service/writes/rows/named.sql"), sql!("service/writes/rows/put_in.sql")),
         "wh_outbox",
     )
@@ -168,10 +166,10 @@ fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement<'static> {
 }
 
 async fn done(tx: &mut ReadTx<'_>, change: Statement<'_>) -> Result<bool> {
-    Ok(tx.row::<Done>("try the service's functions", change).await?.done)
+    Ok(tx.row::<CallResult>("try the service's functions", change).await?.done)
 }
 
-async fn look(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Seen> {
+async fn look(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<TrialState> {
     let look = statement(sql!("service/writes/trial/look.sql")).bind(dead_letter);
     tx.row("look at what came out", look).await
 }

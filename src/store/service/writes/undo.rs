@@ -1,4 +1,4 @@
-//! The way back of what an operation did, from its before-images. Bodies never leave the database.
+//! Reverts an operation from its before-images. Bodies never leave the database.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +7,7 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::compared::{self, Given};
+use super::compared::{self, AssignedValues};
 use super::rows::{self, Columns, Images};
 use super::schedules::{self, SCHEDULE, reset};
 use super::{linked, replay};
@@ -19,7 +19,7 @@ use crate::store::postgres::instant::image;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 use crate::store::service::{columns, dead_letters};
 
-/// A statement about items of an operation.
+/// Binds an operation and the ordinals of its items.
 pub(in crate::store) fn about(sql: &'static str, operation: Uuid, ordinals: &[i32]) -> Statement<'static> {
     statement(sql).bind(operation).bind(ordinals.to_vec())
 }
@@ -29,7 +29,7 @@ struct Ordinal {
     ordinal: i32,
 }
 
-/// The items that a statement gives.
+/// Collects the ordinals that a statement returns.
 pub(in crate::store) async fn ordinals(
     tx: &mut ReadTx<'_>,
     doing: &str,
@@ -39,25 +39,25 @@ pub(in crate::store) async fn ordinals(
     Ok(found.into_iter().map(|row| row.ordinal).collect())
 }
 
-/// What an item of the operation is about.
+/// The rows that an item changed.
 #[derive(FromRow)]
-struct Touched {
+struct TouchedRows {
     ordinal: i32,
     message_id: Uuid,
-    /// The key of its work row: an edit made a new message.
+    /// The key of the work row. It differs from `message_id` after an edit, which creates a new message.
     row_id: Uuid,
     dead_letter_id: Option<Uuid>,
     /// The service was asked to put it back, and there is no row.
     handed_over: bool,
     /// The row got a new time.
     renewed: bool,
-    /// It is an inbox row that lacked its second half.
+    /// The inbox row had no state row.
     stateless: bool,
     /// The dead letters that were given up with it.
     superseded: Vec<Uuid>,
 }
 
-async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Result<Vec<Touched>> {
+async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Result<Vec<TouchedRows>> {
     tx.rows(
         "look at what the operation did",
         about(sql!("service/writes/undo/touched.sql"), operation, ordinals),
@@ -66,16 +66,15 @@ async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Resu
 }
 
 /// The items whose dead letters are among these.
-fn of_letters(items: &[Touched], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
-    let of = |item: &&Touched| item.dead_letter_id.is_some_and(|letter| letters.contains(&letter));
+fn of_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
+    let of = |item: &&TouchedRows| item.dead_letter_id.is_some_and(|letter| letters.contains(&letter));
     items.iter().filter(of).map(|item| item.ordinal).collect()
 }
 
-/// Gives work rows the schedule, lease and count that they had before, or with `reset_attempts` a count of nothing. `items`:
-/// each with its message. Gives the messages whose rows it did.
+/// Restores the schedule, lease and counters of work rows. `reset_attempts` zeroes the counters instead.
 ///
-/// # Errors
-/// Failed (1) where a row came out otherwise; what the database runs into.
+/// `items` pairs ordinals with message ids. Returns the restored messages, and fails (1) if a row differs from the
+/// plan.
 pub async fn restore_rows(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -96,10 +95,13 @@ pub async fn restore_rows(
         }
         let whole = ordinals.iter().filter(|ordinal| !stateless.contains_key(ordinal));
         let before = Images::recorded(operation, whole.map(|&ordinal| (ordinal, columns.clone())));
-        before.give_work(tx, doing, table, &SCHEDULE).await
+        before.update_work(tx, doing, table, &SCHEDULE).await
     };
-    let given =
-        |&(ordinal, message_id): &(i32, Uuid)| Given { ordinal, message_id, columns: columns.clone() };
+    let given = |&(ordinal, message_id): &(i32, Uuid)| AssignedValues {
+        ordinal,
+        message_id,
+        columns: columns.clone(),
+    };
     let given = items.iter().map(given).collect();
     let mut restored = compared::change_rows(tx, table, operation, given, restore).await?;
     if !stateless.is_empty() {
@@ -110,19 +112,17 @@ pub async fn restore_rows(
 }
 
 #[derive(FromRow)]
-struct Other {
+struct LinkedImage {
     image: Json<Value>,
 }
 
 /// A promoted message to put back: the item's ordinal, the message, and its created_at or received_at.
 pub type Promoted = (i32, Uuid, Instant);
 
-/// Puts promoted rows back into `table`, and removes their dead letters; gives the messages that went in. The rest was
-/// there already.
+/// Reinserts promoted rows, skipping those that exist, and deletes their dead letters. Returns the inserted messages.
 ///
-/// # Errors
-/// Failed (1) where a row came out otherwise; bug (70) when a dead letter was not removed whose message went in: the whole
-/// change is rolled back.
+/// Fails (1) if a row differs from the plan. A dead letter that cannot be deleted is a bug (70), and rolls back the
+/// whole change.
 pub async fn put_back(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -133,14 +133,14 @@ pub async fn put_back(
     let of_items: Vec<i32> = items.iter().map(|(ordinal, ..)| *ordinal).collect();
     let columns = Columns::Recorded(columns::of_images(tx, operation, &of_items).await?);
     let time = if table == WorkTable::Inbox { "received_at" } else { "created_at" };
-    // Free of leases, and in the place that the plan found.
+    // Rows return without a lease, at the position that the plan chose.
     let given = |at: Instant| {
         let mut given = reset(reset_attempts);
         given[time] = image(at);
         given
     };
     let went_in = Images::recorded(operation, items.iter().map(|&(ordinal, _, at)| (ordinal, given(at))))
-        .put_in(tx, "put the messages back", table.wh_name(), &columns)
+        .insert(tx, "put the messages back", table.wh_name(), &columns)
         .await?;
     let letters = touched(tx, operation, &of_items).await?;
     let letters = letters.iter().filter(|item| went_in.contains(&item.message_id));
@@ -151,19 +151,20 @@ pub async fn put_back(
     }
     let others = about(sql!("service/writes/undo/others.sql"), operation, &of_items);
     let others = others.bind(went_in.iter().copied().collect::<Vec<_>>());
-    let others: Vec<Other> = tx.rows("look at what the change settled", others).await?;
+    let others: Vec<LinkedImage> = tx.rows("look at what the change settled", others).await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
     let items = items.iter().filter(|(_, message, _)| went_in.contains(message));
-    let items = items.map(|&(ordinal, message_id, at)| Given { ordinal, message_id, columns: given(at) });
+    let items =
+        items.map(|&(ordinal, message_id, at)| AssignedValues { ordinal, message_id, columns: given(at) });
     compared::check_rows(tx, table, operation, items.collect()).await?;
     Ok(went_in)
 }
 
-/// Takes rows out of `table` again that a replay, or with `edited` an edit put in, and leaves their dead letters, made
-/// anew where `recreate` says so, whose messages come with it, as they were before. Gives the items that it did.
+/// Deletes the rows that a replay (or an edit, if `edited`) inserted, and restores their dead letters. Returns the
+/// reverted items.
 ///
-/// # Errors
-/// Bug (70) when a row was taken out whose dead letter could not be restored: the whole change is rolled back.
+/// `recreate` lists the items whose dead letters must be reinserted, and `messages` their message ids. A dead letter
+/// that cannot be restored is a bug (70), and rolls back the whole change.
 pub async fn take_out(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
@@ -178,14 +179,14 @@ pub async fn take_out(
         let others = linked::look(tx, messages).await?;
         let columns = Columns::Recorded(columns::of_images(tx, operation, recreate).await?);
         let letters = Images::recorded(operation, recreate.iter().map(|&ordinal| (ordinal, json!({}))))
-            .put_in(tx, "make the dead letters anew", "wh_dead_letters", &columns)
+            .insert(tx, "make the dead letters anew", "wh_dead_letters", &columns)
             .await?;
         made = of_letters(&touched, &letters);
         linked::restore(tx, others).await?;
     }
-    // The broker may have brought one again; then the row stays where it is.
-    let kept = |item: &&Touched| !recreate.contains(&item.ordinal) || made.contains(&item.ordinal);
-    let (withdrawn, put_in): (Vec<&Touched>, Vec<&Touched>) =
+    // If the broker has delivered the dead letter again, it cannot be recreated and the row stays.
+    let kept = |item: &&TouchedRows| !recreate.contains(&item.ordinal) || made.contains(&item.ordinal);
+    let (withdrawn, put_in): (Vec<&TouchedRows>, Vec<&TouchedRows>) =
         touched.iter().filter(kept).partition(|item| item.handed_over);
     let keys = put_in.iter().map(|item| item.row_id).collect();
     let taken = rows::remove(tx, "take the rows out again", table.wh_name(), keys).await?;
@@ -210,7 +211,7 @@ pub async fn take_out(
         Images::of(sql!("service/writes/undo/no_longer_superseded.sql"), |give| {
             give.bind(operation).bind(items.clone())
         })
-        .give(tx, "restore the older dead letters", "wh_dead_letters", &DECIDED)
+        .update(tx, "restore the older dead letters", "wh_dead_letters", &DECIDED)
         .await?;
     }
     if table == WorkTable::Inbox && replay::counts_observations(tx) {
@@ -218,13 +219,13 @@ pub async fn take_out(
         Images::of(sql!("service/writes/undo/unobserved.sql"), |give| {
             give.bind(operation).bind(items.clone())
         })
-        .give(tx, "take back the observations", "wh_message_deduplication", &["observation_count"])
+        .update(tx, "take back the observations", "wh_message_deduplication", &["observation_count"])
         .await?;
     }
     Ok(taken)
 }
 
-/// What a decision or a note changes of a dead letter.
+/// The dead letter columns that a decision or note changes.
 pub(super) const DECIDED: [&str; 8] = [
     "recovery_status",
     "recovery_attempts",
@@ -236,7 +237,7 @@ pub(super) const DECIDED: [&str; 8] = [
     "retried_on_generations",
 ];
 
-/// What a replay changes of a dead letter.
+/// The dead letter columns that a replay changes.
 pub(super) const REPLAYED: [&str; 8] = [
     "recovery_status",
     "recovery_attempts",
@@ -248,10 +249,7 @@ pub(super) const REPLAYED: [&str; 8] = [
     "metadata",
 ];
 
-/// Leaves dead letters as they were before something was decided or noted about them. Gives the items that it did.
-///
-/// # Errors
-/// What the database runs into.
+/// Reverts decisions and notes on dead letters. Returns the reverted items.
 pub async fn restore_decisions(
     tx: &mut AuditedTx<'_>,
     operation: Uuid,
@@ -260,7 +258,7 @@ pub async fn restore_decisions(
     restore_letters(tx, operation, items, &DECIDED).await
 }
 
-/// Gives dead letters these columns as they were before the operation, and looks whether they are as before then.
+/// Restores `columns` of dead letters from their before-images, and verifies the result.
 async fn restore_letters(
     tx: &mut AuditedTx<'_>,
     operation: Uuid,
@@ -271,7 +269,7 @@ async fn restore_letters(
         return Ok(BTreeSet::new());
     }
     let letters = Images::recorded(operation, items.iter().map(|&ordinal| (ordinal, json!({}))))
-        .give(tx, "restore the dead letters", "wh_dead_letters", columns)
+        .update(tx, "restore the dead letters", "wh_dead_letters", columns)
         .await?;
     let restored = of_letters(&touched(tx, operation, items).await?, &letters);
     let as_before = restored.iter().map(|&ordinal| (ordinal, json!({}))).collect();
@@ -279,10 +277,7 @@ async fn restore_letters(
     Ok(restored)
 }
 
-/// Removes dead letters that an import brought. Gives the items that it did.
-///
-/// # Errors
-/// What the database runs into.
+/// Deletes imported dead letters. Returns the reverted items.
 pub async fn remove_imported(
     tx: &mut AuditedTx<'_>,
     operation: Uuid,

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, whizbang_operator
--- Keeps with members what their dead letters are, and gives these with the notes that they get. Left out are those that are held for
--- good, given up, recovered, or being recovered. The ends are named for the planner, as in unreserve.sql.
+-- Saves the state of dead letters in their members, and returns their new notes. Skips those that are held
+-- indefinitely, given up, recovered or recovering. The range is for the planner, as in unreserve.sql.
 -- $1 operation  $2 ordinals  $3 the first  $4 the last  $5 their dead letters, locked  $6 actor  $7 text of the note
 UPDATE whizbang_operator.members AS m
 SET reserved = jsonb_build_object(

@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- Forgets what was reserved of members, and gives it. The ordinals have ends of their own, for without them the planner, which does
--- not know how many members there are, reads all of the operation's.
+-- Clears and returns the saved state of reserved members. Without the range the planner, not knowing how many members
+-- there are, would read them all.
 -- $1 operation  $2 these ordinals (null: as many as the limit says)  $3 limit
 WITH mine AS MATERIALIZED (
     SELECT m.ordinal, m.id, m.reserved

@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters, whizbang_operator
--- Where dead letters are no longer as an operation left them: as the record says, or recovered once more by a replay.
--- What the service stamps on dead letters by the way, such as their fingerprints (facts §3.1), is no difference.
--- "due": whether the service would recover it by itself, once it is as it was before.
--- $1 operation  $2 ordinals of its items  $3 what each was given since it was recorded, where that is known
+-- Compares dead letters with the state in which an operation left them: as recorded, or with one more recovery after a
+-- replay. Incidental updates by the service, such as fingerprints (facts §3.1), are ignored. "due" is whether the
+-- service would recover the dead letter by itself once it is restored.
+-- $1 operation  $2 ordinals of its items  $3 values assigned to each since it was recorded, if known
 SELECT i.ordinal, d.dead_letter_id IS NOT NULL AS here,
        coalesce(changed.columns, '{}')
            || CASE WHEN item.given IS NULL AND i.after -> 'left' IS NULL AND d.dead_letter_id IS NOT NULL AND d.recovered_at IS NULL

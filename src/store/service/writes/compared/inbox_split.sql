@@ -1,7 +1,7 @@
 -- needs: wh_inbox, wh_inbox_state, whizbang_operator
--- As rows.sql, over both halves of the inbox. Not on `inbox_rows`, for it compares whole rows of the tables themselves.
--- Where the second was missing before, the change made one.
--- $1 operation  $2 ordinals of its items  $3 what else than the record names each was given since, where that is known
+-- Like rows.sql, for both tables of a split inbox. It avoids `inbox_rows` because it compares whole table rows. If the
+-- state row was missing before, the change created one.
+-- $1 operation  $2 ordinals of its items  $3 values assigned to each beyond those in the record, if known
 SELECT i.ordinal, w.message_id IS NOT NULL AS here, coalesce(changed.columns, '{}') AS columns
 FROM unnest($2::int[], $3::jsonb[]) AS item (ordinal, given)
 CROSS JOIN LATERAL (

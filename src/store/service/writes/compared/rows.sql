@@ -1,9 +1,9 @@
 -- needs: whizbang_operator
 -- tables: wh_outbox, wh_inbox, wh_perspective_events
--- Where work rows are no longer as an operation left them. A change of the row left all columns but those that the
--- record names as they were; a replay left a row that nobody has touched, in the place that the record names, and an edit one of
--- another message. The place of a projection item is that of its event.
--- $1 operation  $2 ordinals of its items  $3 what else than the record names each was given since, where that is known
+-- Compares work rows with the state in which an operation left them. An update changed only the recorded columns. A
+-- replay left an untouched row at the recorded position, and an edit did the same under a new message id. A projection
+-- item's position is that of its event.
+-- $1 operation  $2 ordinals of its items  $3 values assigned to each beyond those in the record, if known
 SELECT i.ordinal, w.{key} IS NOT NULL AS here, coalesce(changed.columns, '{}') AS columns
 FROM unnest($2::int[], $3::jsonb[]) AS item (ordinal, given)
 CROSS JOIN LATERAL (

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- The body of a dead letter, laid out for reading; its numbers are as they are stored.
+-- The pretty-printed body of a dead letter, with its numbers exactly as stored.
 -- $1 id
 SELECT d.dead_letter_id AS id, jsonb_pretty(d.envelope -> 'event_data') AS body, NULL AS metadata, NULL AS scope
 FROM wh_dead_letters AS d

@@ -1,7 +1,7 @@
 -- needs: wh_dead_letters
 -- then: service/writes/rows/put_in.sql on wh_dead_letters
--- Dead letters as an export wrote them. With $2 those that are not settled come in held: the trigger of the table tells every
--- instance of the service, which would recover them.
+-- Images of exported dead letters. With $2, unsettled ones are held, because the table's trigger notifies every
+-- instance of the service, which would then recover them.
 -- $1 lines  $2 hold  $3 actor  $4 text of the note
 WITH given AS (
     SELECT r.dead_letter_id AS id, to_jsonb(r) || CASE

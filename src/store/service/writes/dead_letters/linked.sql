@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
--- Dead letters of these messages that a new one settles (facts §1.9), as they are, without their bodies. The source tables are
--- named because the index on (source_table, source_id, ..) begins with them.
+-- Images, without bodies, of the dead letters that a new one for these messages would settle (facts §1.9). The source
+-- tables are listed because they lead the index on (source_table, source_id, ..).
 -- $1 messages
 SELECT d.image
 FROM unnest($1::uuid[]) AS message (id)

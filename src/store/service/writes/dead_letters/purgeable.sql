@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
--- Those of these dead letters that are finished. One whose envelope or metadata is JSON null stays: older versions of this program
--- could not bring it back.
+-- The finished dead letters among the ids. Excludes those whose envelope or metadata is JSON null, which older versions
+-- of this program could not restore.
 -- $1 ids
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d

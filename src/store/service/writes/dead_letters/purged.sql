@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, whizbang_operator
--- What a purge recorded of dead letters, and whether they can come back. Fields: those of the record that the table has no
--- column for.
+-- Dead letters as recorded by a purge, and whether they can be restored. "fields" lists recorded fields that the table
+-- has no column for.
 -- $1 purge  $2 dead letters  $3 service
 SELECT i.ordinal, i.dead_letter_id, i.source_table, i.message_id, i.stream_id, i.before IS NOT NULL AS kept,
        (i.before ->> 'recovered_at') IS NOT NULL AS recovered,

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- Dead letters as they were before another one of their message settled them, where nobody decided about them since.
+-- Images that restore dead letters settled by a newer one, unless somebody has made a decision on them since.
 -- $1 their images
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, image.was AS image

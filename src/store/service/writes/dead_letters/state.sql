@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- What operators and recovery change of dead letters, by which an undo knows whether somebody went on since.
+-- The dead letter columns that operators and recovery change. An undo uses them to detect later changes.
 -- $1 ids
 SELECT d.dead_letter_id AS id, d.next_recovery_at, jsonb_build_object(
         'recovery_status', d.recovery_status, 'recovery_attempts', d.recovery_attempts, 'recovered_at', d.recovered_at,

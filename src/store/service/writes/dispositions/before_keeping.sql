@@ -1,7 +1,6 @@
 -- needs: whizbang_operator, wh_dead_letters
--- When the service would have recovered dead letters, had nobody held them or given them up: from the image
--- of the row before such an operation of ours, where nothing was done since that made it due again, by us or
--- by the service. What was undone is as if it had never been.
+-- When dead letters were due before we held them or gave them up, according to the before-image. Skips those that we or
+-- the service have made due again since. Undone operations are ignored.
 -- $1 ids  $2 service
 WITH decided AS (
     SELECT i.dead_letter_id, i.before, o.action, o.started_at

@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- What no function of the service writes, where its function did what it should: they report nothing. Where only the
--- service puts inbox messages back, one that a person asks for (disposition 1) has all its recoveries again: with none left it
--- would be held at once.
+-- The columns of a decision that the service's functions do not write. The functions report nothing, so this covers
+-- only rows that reached the expected status. If only the service can put inbox messages back, a requested retry
+-- (disposition 1) resets the recovery attempts, because with none left it would be held immediately.
 -- $1 ids  $2 the status that the function left  $3 disposition  $4 actor  $5 text of the note
 -- $6 only the service puts inbox messages back
 WITH given AS MATERIALIZED (

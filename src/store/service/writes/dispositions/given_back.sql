@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters, whizbang_operator
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- Dead letters as they were before an operation reserved them, with what was noted since; those that somebody decided about since,
--- perhaps to hold them for good, stay as they are.
--- $1 dead letters  $2 what was kept of each
+-- Images that restore reserved dead letters, keeping any notes added since. Skips those with a later decision, such as
+-- an indefinite hold.
+-- $1 dead letters  $2 the saved state of each
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, (was.reserved - 'notes_since') || CASE
         WHEN d.operator_notes = was.reserved ->> 'notes_since' THEN '{}'

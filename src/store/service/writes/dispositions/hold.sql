@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- Calls the service's function for dead letters that are still as expected; gives those it was called for.
+-- Holds the dead letters that are still in the expected state, and returns their ids.
 -- $1 ids  $2 expected status  $3 expected disposition
 SELECT d.dead_letter_id AS id, mark_dead_letter_holding(d.dead_letter_id)
 FROM unnest($1::uuid[], $2::int[], $3::int[]) AS expected (id, status, disposition)

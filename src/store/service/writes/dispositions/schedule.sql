@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- Calls the service's function for dead letters that are still as expected; gives those it was called for.
+-- Schedules recovery of the dead letters that are still in the expected state, and returns their ids.
 -- $1 ids  $2 expected status  $3 expected disposition  $4 when each is to be recovered (null: now)
 SELECT d.dead_letter_id AS id,
        schedule_next_dead_letter_attempt(d.dead_letter_id, coalesce(expected.next_at, now()))

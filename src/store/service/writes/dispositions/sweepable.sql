@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- Those of these dead letters that the service's sweep for a generation would take (facts §3.1).
+-- The dead letters among the ids that the service's generation sweep would take (facts §3.1).
 -- $1 ids  $2 generation  $3 statuses that the sweep leaves alone
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- What the service's sweep for a generation makes (facts §3.1) of those of these dead letters that it takes, with a note.
+-- Images that imitate the service's generation sweep (facts §3.1) on the dead letters it would take, plus a note.
 -- $1 ids  $2 generation  $3 statuses that the sweep leaves alone  $4 actor  $5 text of the note
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(

@@ -1,4 +1,4 @@
 -- needs: wh_dead_letters
 -- with: service/writes/replay/replayed.sql
--- What a replay of a dead letter would make its row of.
+-- The column values that replaying a dead letter would use.
 SELECT r.known AS columns FROM replayed AS r

@@ -1,7 +1,7 @@
 -- needs: wh_dead_letters
 -- then: service/writes/rows/put_in.sql on wh_dead_letters
--- A dead letter like another one, of a new message with another body; for as long as it takes to replay it. None where the
--- other one's body is not the one that was edited. Its body names the new message where it named the old one.
+-- A temporary copy of a dead letter with a new message id and body, to be replayed. If the body names the old id, it
+-- gets the new one. Yields no row if the original's body has changed since the edit began.
 -- $1 dead letter  $2 the id of the new one  $3 its message id  $4 the body that was edited  $5 its new body
 WITH given AS (
     SELECT $2::uuid AS id, to_jsonb(d) || jsonb_build_object(

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters, wh_outbox, wh_inbox, wh_perspective_events, whizbang_operator
--- What came out of a promotion otherwise than planned, one row a message; none where all is as planned.
+-- Returns one row for each promoted message that differs from the plan.
 -- $1 operation  $2 the new dead letters  $3 a new one settles those that are linked to the message (facts §1.9)
 SELECT found.id, found.wrong
 FROM (

@@ -1,5 +1,5 @@
 -- needs: wh_service_instances
--- The versions of Whizbang that instances say they run; null where one does not say it.
+-- The Whizbang versions that instances report, with null for any that report none.
 -- $1 instances
 SELECT DISTINCT running.version
 FROM (SELECT NULL::text AS library_version) AS absent

@@ -1,5 +1,5 @@
 -- needs: wh_outbox, function move_to_dead_letters
--- The function never adds an outbox row's own error (facts §3.1), so it is the argument.
+-- Promotes outbox rows. The function never adds their own error (facts §3.1), so we pass it.
 -- $1 message ids  $2 dead letter ids to be  $3 failure reasons  $4 generation
 SELECT m.id, move_to_dead_letters(
     m.dead_letter_id, 'wh_outbox', m.id, m.reason,

@@ -1,6 +1,6 @@
 -- needs: wh_perspective_events, function move_to_dead_letters
 -- lacks: wh_message_deduplication.observation_count
--- Era B stores the argument and nothing else (facts §3.1), so it is the row's own error.
+-- Promotes projection rows in era B. The function stores only its argument (facts §3.1), so we pass the row's error.
 -- $1 event work ids  $2 dead letter ids to be  $3 failure reasons  $4 generation
 SELECT m.id, move_to_dead_letters(
     m.dead_letter_id, 'wh_perspective_events', m.id, m.reason,

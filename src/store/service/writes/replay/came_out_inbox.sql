@@ -1,6 +1,6 @@
 -- needs: wh_inbox.status, wh_dead_letters
 -- lacks: wh_inbox_state
--- As came_out_outbox.sql; the inbox has its positions from the service.
+-- Like came_out_outbox.sql, for the inbox, whose positions the service assigns.
 -- $1 dead letters  $2 the time that each message gets  $3 no positions
 SELECT found.id, found.wrong
 FROM (

@@ -1,5 +1,5 @@
 -- needs: wh_inbox, wh_inbox_state, wh_dead_letters
--- As came_out_inbox.sql, over both halves of the inbox. Not on `inbox_rows`, for it looks whether the two halves agree.
+-- Like came_out_inbox.sql, for a split inbox. It avoids `inbox_rows` because it checks that the two tables agree.
 -- $1 dead letters  $2 the time that each message gets  $3 no positions
 SELECT found.id, found.wrong
 FROM (

@@ -1,6 +1,6 @@
 -- needs: wh_inbox, wh_inbox_state.recovered_from_dead_letter_id, wh_dead_letters
 -- with: service/writes/replay/replayed.sql
--- As came_out_linked_outbox.sql, of the inbox.
+-- Like came_out_linked_outbox.sql, for the inbox.
 SELECT found.id, found.wrong
 FROM (
     SELECT r.dead_letter_id AS id, CASE

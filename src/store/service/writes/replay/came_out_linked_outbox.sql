@@ -1,5 +1,5 @@
 -- needs: wh_outbox.recovered_from_dead_letter_id, wh_dead_letters, wh_event_store
--- What else the service's recovery made otherwise than planned, one row a message; none where all is as planned.
+-- Extra checks after the service's own recovery. Returns one row for each message that differs from the plan.
 -- $1 dead letters
 SELECT found.id, found.wrong
 FROM (

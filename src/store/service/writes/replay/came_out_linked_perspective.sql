@@ -1,5 +1,5 @@
 -- needs: wh_perspective_events.recovered_from_dead_letter_id, wh_dead_letters
--- As came_out_linked_outbox.sql, of projections.
+-- Like came_out_linked_outbox.sql, for projections.
 -- $1 dead letters
 SELECT found.id, found.wrong
 FROM (

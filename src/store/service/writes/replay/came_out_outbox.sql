@@ -1,6 +1,6 @@
 -- needs: wh_outbox, wh_dead_letters
--- What came out of a replay otherwise than planned, one row a message; none where all is as planned. What the dead letter does not
--- have comes from elsewhere.
+-- Returns one row for each replayed message that differs from the plan. Values that the dead letter lacks come from
+-- other sources.
 -- $1 dead letters  $2 the time that each message gets  $3 its position
 SELECT found.id, found.wrong
 FROM (SELECT NULL::bigint AS emission_position) AS absent

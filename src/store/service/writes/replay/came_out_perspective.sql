@@ -1,5 +1,5 @@
 -- needs: wh_perspective_events, wh_dead_letters
--- As came_out_outbox.sql; the place of an item is that of its event.
+-- Like came_out_outbox.sql, for projections. An item's position is that of its event.
 -- $1 dead letters  $2 times, which place nothing here  $3 no positions
 SELECT found.id, found.wrong
 FROM (

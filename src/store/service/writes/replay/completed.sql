@@ -1,8 +1,9 @@
 -- needs: wh_event_body, function wh_recover_dead_letter
 -- with: service/writes/replay/replayed.sql
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- Dead letters of the outbox with all that makes a whole message, so that the service's own recovery puts that back: one from before
--- October 2026 has the body alone (facts §1.9). A replayed message waits neither for its old time nor for coalescing.
+-- Completes the envelopes of outbox dead letters, so that the service's recovery restores whole messages. Those from
+-- before October 2026 have only the body (facts §1.9). A replayed message waits neither for its old schedule nor for
+-- coalescing.
 , given AS MATERIALIZED (
     SELECT r.dead_letter_id AS id, jsonb_build_object('envelope', whole.envelope) AS image
     FROM replayed AS r

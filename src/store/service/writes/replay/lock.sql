@@ -1,6 +1,7 @@
 -- needs: wh_dead_letters
 -- with: service/replay/asked.sql
--- Locks what candidates.sql finds, in no order, for it waits for nothing; of outbox messages with the stream.
+-- Locks the rows that candidates.sql finds, and returns the streams of outbox messages. It never waits, so the order
+-- does not matter.
 -- $2 there is an index on the source
 SELECT d.id, CASE d.source_table WHEN 'wh_outbox' THEN d.stream_id END AS stream_id
 FROM (

@@ -1,6 +1,6 @@
--- Streams in which messages are being placed, so that two replays into one do not overlook each other. These locks are our
--- own: the service takes none of them. Each stream has its lock, and its lane another that these share. At most a third of the
--- server's table of locks is taken: for more streams than that the lanes are taken whole.
+-- Locks streams so that concurrent replays into one see each other. The service does not take these locks. Each stream
+-- has its own lock, and shares the lock of its lane. If that would fill more than a third of the server's lock table,
+-- whole lanes are locked instead.
 -- $1 streams
 WITH stream AS (
     SELECT DISTINCT hashtext(id::text) AS number FROM unnest($1::uuid[]) AS stream (id)

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, function schedule_next_dead_letter_attempt
--- Makes dead letters pending: the service recovers no others. Those that are stay as they are, unless they are to be due now.
--- $1 dead letters  $2 whether they are to be due now
+-- Makes dead letters pending, because the service recovers no others. Pending ones change only if $2 is set.
+-- $1 dead letters  $2 make them due now
 SELECT schedule_next_dead_letter_attempt(d.dead_letter_id, now())
 FROM unnest($1::uuid[]) AS item (id)
 CROSS JOIN LATERAL (

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, whizbang_operator
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- Dead letters that were given up for a replay, with a note that says why, as the other decisions write it (decided.sql).
+-- Adds a note to dead letters that a replay gave up, in the same form as decided.sql.
 -- $1 dead letters  $2 the one replayed instead of each  $3 operation
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(

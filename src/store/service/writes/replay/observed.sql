@@ -1,5 +1,5 @@
 -- needs: wh_message_deduplication.observation_count
--- How often each message was seen before, and is to have been now.
+-- The current and the new observation count of each message.
 -- $1 messages  $2 start counting anew
 SELECT m.message_id AS id, m.observation_count AS before, CASE WHEN $2 THEN 0 ELSE m.observation_count + 1 END AS after
 FROM wh_message_deduplication AS m

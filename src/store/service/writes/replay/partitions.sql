@@ -1,6 +1,6 @@
 -- needs: wh_active_streams, wh_outbox, wh_perspective_events.partition_number, function compute_partition
--- Streams with the partitions that the service gave them, and where their hashes lie before they are shared out. Partition 0
--- is left out, which earlier recoveries gave to every message.
+-- The partitions that the service assigned to streams, and the underlying hashes. Skips partition 0, which earlier
+-- recoveries assigned to every message.
 SELECT stream.partition_number, compute_partition(stream.id, 2147483647) AS hash
 FROM (
     (SELECT a.stream_id AS id, a.partition_number FROM wh_active_streams AS a WHERE a.partition_number > 0 LIMIT 50)

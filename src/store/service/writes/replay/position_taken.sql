@@ -1,5 +1,5 @@
 -- needs: wh_outbox.recovered_from_dead_letter_id, wh_outbox.emission_position, wh_dead_letters
--- Messages whose place another waiting one of their stream has, one row each: those with one number have no order.
+-- Messages that share a position with another waiting message of their stream, which leaves their order undefined.
 -- $1 dead letters
 SELECT d.dead_letter_id AS id, 'another message has its place in the stream now, and only the tail is free' AS wrong
 FROM wh_dead_letters AS d

@@ -1,9 +1,10 @@
 -- needs: wh_dead_letters, wh_event_store, whizbang_operator, function compute_partition
--- The dead letters to put back, with what a waiting row is made of. Goes before every statement that says
--- `with: service/writes/replay/replayed.sql`; each is worked out once, however often that names its columns.
--- These make rows by column name, so that one statement serves every era. Later objects win: what the body in its envelope
--- and the type of the message tell (facts §3.6), what the event store tells, what the dead letter saved, what live rows tell, the
--- before-image ("known"), what a replay sets. What a waiting row has not is left out of the image.
+-- The dead letters to replay, with the values for their work rows. Precedes every statement that names this file in its
+-- `with:` line, and is evaluated only once per row.
+--
+-- Rows are built by column name, so one statement serves every era. Later sources override earlier ones: the body and
+-- message type (facts §3.6), the event store, the values saved in the dead letter, live rows, the before-image
+-- ("known"), and the values that a replay sets. Columns that a waiting row leaves unset are dropped from the image.
 -- $1 dead letters  $2 the time each gets  $3 the operation of each before-image  $4 its ordinal
 -- $5 what was inferred for each  $6 restore the priority
 WITH replayed AS MATERIALIZED (
@@ -19,19 +20,19 @@ WITH replayed AS MATERIALIZED (
         SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id AND d.recovered_at IS NULL OFFSET 0
     ) AS d
     CROSS JOIN LATERAL (
-        -- The all-zero id of old producers is none, but the item of a projection has to have a stream.
+        -- Old producers write the all-zero id for "no stream", but a projection item must have a stream.
         SELECT CASE
                    WHEN d.source_table = 'wh_perspective_events' THEN d.stream_id
                    ELSE nullif(d.stream_id, '00000000-0000-0000-0000-000000000000')
                END AS id
     ) AS stream
     CROSS JOIN LATERAL (
-        -- What the dead letter saved is not read from its body.
+        -- Values that the dead letter saved are not read from its body.
         SELECT jsonb_build_object(
             'envelope_type', format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', d.message_type),
             'is_event', false, 'flags', 0,
             'scope', CASE WHEN NOT d.envelope ? 'is_event' THEN (
-                -- The last current hop that has one; a hop of type 1 tells only what caused the message.
+                -- The last current hop with a scope. A hop of type 1 only describes what caused the message.
                 SELECT hop.value #> '{sc,v,Sc}'
                 FROM jsonb_array_elements(
                     CASE WHEN jsonb_typeof(d.envelope #> '{event_data,h}') = 'array' THEN d.envelope #> '{event_data,h}' ELSE '[]' END

@@ -1,7 +1,7 @@
 -- with: service/writes/replay/replayed.sql
 -- then: service/writes/rows/put_in.sql on wh_outbox, service/writes/rows/put_in.sql on wh_inbox, service/writes/rows/put_in.sql on wh_perspective_events, service/writes/rows/put_in_inbox.sql
--- The waiting rows that dead letters become, in the order of their streams; each table takes the columns that it has. The place of a
--- projection's item is that of its event, not its time.
+-- The work rows for replayed dead letters, in stream order. Each table takes the columns that it has. A projection item
+-- is positioned by its event, not by its time.
 , given AS MATERIALIZED (
     SELECT r.source_id AS id,
         jsonb_build_object('partition_number', r.partition_number)

@@ -1,6 +1,6 @@
 -- needs: wh_inbox_state.recovered_from_dead_letter_id, function store_inbox_messages
 -- with: service/writes/replay/replayed.sql
--- Puts dead letters back into the inbox as the service does it (facts §3.4, §3.5), where none of its instances is alive to do so.
+-- Puts dead letters back into the inbox as the service would (facts §3.4, §3.5), when no instance is alive to do it.
 -- $7 number of partitions
 , stored AS MATERIALIZED (
     SELECT s.message_id

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters
--- Dead letters as they are, without their bodies, which giving them up does not change.
+-- Images of dead letters. Bodies are omitted because giving up does not change them.
 -- $1 dead letters
 SELECT d.dead_letter_id AS id, to_jsonb(d) - 'envelope' - 'metadata' AS image
 FROM wh_dead_letters AS d

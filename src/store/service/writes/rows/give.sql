@@ -1,6 +1,6 @@
 -- tables: wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_dead_letters, wh_message_deduplication
--- Gives rows the values of their images; what an image does not have stays as it is. Gives the keys of those that are there.
--- Follows a file that defines these images as "given", and says `then: service/writes/rows/give.sql`.
+-- Updates rows from their images and returns their keys. Columns missing from an image are unchanged. Follows a file
+-- that defines the images as "given" and names this file in its `then:` line.
 UPDATE {table} AS w SET {changes}
 FROM given
 CROSS JOIN LATERAL jsonb_populate_record(NULL::{table}, given.image) AS new

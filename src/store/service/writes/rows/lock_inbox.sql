@@ -1,6 +1,6 @@
 -- needs: wh_inbox, wh_inbox_state
 -- tables: wh_inbox
--- As lock.sql, of both halves of the inbox: the inbox rows first, then their state rows (facts §5); one without is locked alone.
+-- Like lock.sql, for a split inbox: first the inbox rows, then their state rows if they have any (facts §5).
 -- $1 keys
 WITH inbox AS MATERIALIZED (
     SELECT w.message_id FROM wh_inbox AS w WHERE w.message_id = ANY ($1)

@@ -1,5 +1,5 @@
 -- then: service/writes/rows/give.sql, service/writes/rows/put_in.sql
--- Rows by their keys, each with the values that it gets.
+-- Images from explicit keys and values.
 -- $1 keys  $2 values by column
 WITH given AS (
     SELECT * FROM unnest($1::uuid[], $2::jsonb[]) AS given (id, image)

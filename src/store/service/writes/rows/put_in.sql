@@ -1,5 +1,5 @@
 -- tables: wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_dead_letters
--- Puts rows in as their images have them; gives the keys of those that were not there. Follows a file as give.sql does.
+-- Inserts rows from their images, skipping existing ones, and returns the new keys. Follows a file as give.sql does.
 INSERT INTO {table} ({columns})
 SELECT {values}
 FROM given

@@ -1,6 +1,6 @@
 -- needs: wh_inbox, wh_inbox_state
 -- tables: wh_inbox
--- As put_in.sql, into both halves of the inbox, without the second of which a row is never claimed (facts §1.3).
+-- Like put_in.sql, for both tables of a split inbox. A row without its state row is never claimed (facts §1.3).
 , inserted AS (
     INSERT INTO wh_inbox ({columns})
     SELECT {values}

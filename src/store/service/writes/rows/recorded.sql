@@ -1,7 +1,7 @@
 -- needs: whizbang_operator
 -- then: service/writes/rows/give.sql, service/writes/rows/put_in.sql, service/writes/rows/put_in_inbox.sql
--- Rows as an operation recorded them before it changed them, each with what it gets besides.
--- $1 operation  $2 ordinals of its items  $3 what each gets besides, by column
+-- The before-images of an operation's items, with overrides.
+-- $1 operation  $2 ordinals of its items  $3 the overrides of each, by column
 WITH given AS MATERIALIZED (
     SELECT (i.before ->> '{key}')::uuid AS id, i.before || item.besides AS image
     FROM unnest($2::int[], $3::jsonb[]) AS item (ordinal, besides)

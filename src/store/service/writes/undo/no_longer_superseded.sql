@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, whizbang_operator
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- Dead letters as they were before a replay gave them up in favour of another, where nobody decided or noted anything since.
+-- Images that restore dead letters superseded by a replay, unless they have a later decision or note.
 -- $1 operation  $2 ordinals of its items
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, image.was AS image

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Other dead letters of promoted messages that the service settled because of that, as they were.
+-- The before-images of older dead letters that the service settled when their messages were promoted.
 -- $1 operation  $2 ordinals of its items  $3 the messages
 SELECT other.image
 FROM unnest($2::int[]) AS item (ordinal)

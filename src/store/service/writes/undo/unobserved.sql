@@ -1,6 +1,6 @@
 -- needs: wh_message_deduplication.observation_count, whizbang_operator
 -- then: service/writes/rows/give.sql on wh_message_deduplication
--- Messages that a replay counted as seen once more, where they were not seen again since, with the count from before.
+-- Images that revert the observation counted by a replay, unless the message was seen again since.
 -- $1 operation  $2 ordinals of its items
 WITH given AS MATERIALIZED (
     SELECT m.message_id AS id, jsonb_build_object('observation_count', i.after #> '{observations,before}') AS image

@@ -1,0 +1,93 @@
+//! A second connection that applies part of an operation concurrently, just as another operator could.
+//!
+//! The connections work on different streams, so they contend only for the end of the audit chain.
+
+use std::cell::{Cell, RefCell};
+use std::time::{Duration, Instant};
+
+use tokio::sync::Notify;
+
+use crate::changes::Verb;
+use crate::changes::any_verb::{AnyVerb, Terms};
+use crate::changes::locked::OnLocked;
+use crate::changes::warnings::Warnings;
+use crate::domain::change::Tally;
+use crate::store::record::bulk::{Attribution, Claim};
+use crate::store::service::instances;
+use crate::store::{AuditedTx, Request, Store};
+
+/// With fewer chunks than this, a second connection does not pay off.
+const MIN_CHUNKS: u64 = 4;
+/// A worker that did nothing for this long counts as idle.
+const IDLE_AFTER: Duration = Duration::from_secs(1);
+
+/// The state that the second connection shares with the first.
+#[derive(Default)]
+pub struct SecondConnection {
+    /// The warnings from both connections.
+    pub warnings: RefCell<Warnings>,
+    stopped: Cell<bool>,
+    ended: Notify,
+    chunk_done: Notify,
+}
+
+impl SecondConnection {
+    /// Signals that the first connection has stopped, so no new chunk may begin.
+    pub fn end(&self) {
+        self.stopped.set(true);
+        self.ended.notify_one();
+    }
+
+    /// Waits until the second connection finishes a chunk, or until `most` has passed.
+    pub async fn wait_for_chunk(&self, most: Duration) {
+        // A timeout is fine, because the caller checks again either way.
+        let _ = tokio::time::timeout(most, self.chunk_done.notified()).await;
+    }
+
+    /// Applies the second half of the pending items.
+    ///
+    /// Errors are ignored, because the first connection eventually reaches everything that is still pending.
+    pub async fn run(
+        &self,
+        mut store: Store,
+        verb: &dyn AnyVerb,
+        (request, by): (&Request, &Attribution),
+        limit: u32,
+        tally: Tally,
+    ) {
+        if tally.pending < MIN_CHUNKS * u64::from(limit) {
+            return;
+        }
+        let given = verb.given();
+        let limit = i32::try_from(limit).unwrap_or(i32::MAX);
+        let mut from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
+        while !self.stopped.get() {
+            let warnings = RefCell::default();
+            let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
+                let outcomes =
+                    verb.change(tx, claim, Terms { given: &given, expected: None }, OnLocked::Defer).await?;
+                warnings.replace(Warnings::of(&outcomes));
+                Ok(outcomes)
+            };
+            let begun = Instant::now();
+            match store.chunk(request, by, (from, None), limit, work).await {
+                Ok(Some(done)) => {
+                    from = done.next;
+                    if done.tally.is_some() {
+                        self.warnings.borrow_mut().merge(warnings.take());
+                    }
+                }
+                Ok(None) | Err(_) => break,
+            }
+            self.chunk_done.notify_one();
+            let worked = begun.elapsed();
+            let lately = worked.max(IDLE_AFTER);
+            // Leave most of the time to the service's workers. On two cores they would otherwise lose a quarter of
+            // their throughput.
+            if store.read_bare(async |tx| instances::others_work(tx, lately).await).await.unwrap_or(true) {
+                let _ = tokio::time::timeout(2 * worked, self.ended.notified()).await;
+            }
+        }
+        store.close().await;
+    }
+}

@@ -1,0 +1,65 @@
+//! The locks of a change, and items whose rows are locked by other sessions.
+//!
+//! A brief lock must neither exclude a message nor let its followers overtake it.
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use crate::domain::change::{Objection, Planned, Target};
+
+const LOCKED: &str = "locked";
+
+/// What to do with an item whose row is locked.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum OnLocked {
+    /// Wait for the lock if there is a single item, and refuse otherwise. Used for a few named ids.
+    Wait,
+    /// Refuse the item, because the lock has lasted too long.
+    Refuse,
+    /// Leave the item and its followers pending for a later chunk.
+    Defer,
+}
+
+/// The result of [`Verb::lock`](super::Verb::lock).
+#[derive(Debug)]
+pub struct Locks {
+    /// The locked rows, as [`Verb::rows`](super::Verb::rows) names them.
+    pub(super) rows: BTreeSet<Uuid>,
+    /// The row that each id named before it was locked, in order. Empty if there was no lookup.
+    pub(super) targets: Vec<Option<Target>>,
+}
+
+impl Locks {
+    /// `found` has one entry for each id. If its row vanishes before the plan, the item is refused as `gone`.
+    pub(super) fn new<F>(rows: BTreeSet<Uuid>, found: Vec<Planned<F>>) -> Self {
+        Self { rows, targets: found.into_iter().map(|item| item.target).collect() }
+    }
+
+    /// For rows that were not read first, so that a vanished row looks like one that never existed.
+    pub(super) fn without_lookup(rows: BTreeSet<Uuid>) -> Self {
+        Self { rows, targets: Vec::new() }
+    }
+}
+
+pub(super) fn objection(why: &str) -> Objection {
+    Objection::new(LOCKED, why)
+}
+
+/// Objects to the followers of locked items, which would overtake them. Returns the indexes of both.
+pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usize> {
+    let (mut left, mut streams) = (BTreeSet::new(), BTreeSet::new());
+    for (place, item) in planned.iter_mut().enumerate() {
+        let stream = item.target.as_ref().and_then(|target| target.stream_id);
+        let held = item.objections.iter().any(|objection| objection.code == LOCKED);
+        if !held && !stream.is_some_and(|stream| streams.contains(&stream)) {
+            continue;
+        }
+        if !held {
+            item.objections.push(objection("another session holds a lock on a row before it in its stream"));
+        }
+        left.insert(place);
+        streams.extend(stream);
+    }
+    left
+}

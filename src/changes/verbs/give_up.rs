@@ -1,0 +1,66 @@
+//! The rules of `dlq give-up`.
+
+use uuid::Uuid;
+
+use super::disposition::{self, Author};
+use super::handover;
+use super::others;
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::dispositions::Decision;
+use crate::store::{AuditedTx, ReadTx};
+
+pub fn giving_up(author: Author) -> impl Verb {
+    GivingUp { author }
+}
+
+struct GivingUp {
+    author: Author,
+}
+
+impl Verb for GivingUp {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::GiveUp
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let mut planned = disposition::find(tx, ids, false).await?;
+        handover::warn(tx, &mut planned).await?;
+        others::warn(tx, &mut planned).await?;
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            // An operator may still give up a dead letter that the service gave up. That also keeps campaigns away from
+            // it.
+            if letter.recovery_status == RecoveryStatus::GIVEN_UP
+                && letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
+            {
+                item.objections.push(Objection::new("given-up", "it is given up already"));
+            }
+            item.effect = "given up: its message is never retried".to_owned();
+        }
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        disposition::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        let disposition = Disposition::MARK_PERMANENTLY_FAILED;
+        disposition::decide(tx, items, Decision::GiveUp, disposition, &self.author, |_| None).await
+    }
+}

@@ -1,0 +1,263 @@
+//! Objections and warnings for handing dead letters to the service's own recovery.
+//!
+//! `unhold` and `retry-by-service` hand over at once, `hold --until-deploy` later. The service takes whatever is in its
+//! table, without checking who owns a message or whether it may run again.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::closed_sagas::ClosedSagas;
+use crate::changes::work::BREAK_AT_MOST_ONCE;
+use crate::domain::change::{Objection, Planned};
+use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
+use crate::domain::printed::command;
+use crate::domain::recovery_policy::{PolicyStep, next_step, policy};
+use crate::domain::replay::choice::{
+    Candidate, Rivalry, only_by_service, replay_table, rivalry, unrecovered,
+};
+use crate::domain::replay::objections::{has_run, not_ours};
+use crate::domain::tables::{SourceTable, WorkTable};
+use crate::error::Result;
+use crate::flags::recorded::overrides;
+use crate::settings::Settings;
+use crate::store::ReadTx;
+use crate::store::service::dead_letters::{self, ResolvedLetter, UnreadableLetter};
+use crate::store::service::replay_owners;
+
+overrides! {
+    // Flags of verbs after which the service may run a message again.
+    #[command(next_help_heading = "Guards")]
+    pub struct HandoverGuard {
+        /// Include scheduled messages that must run only once; they may run a second time
+        break_at_most_once = "break-at-most-once",
+        /// Include dead letters that may belong to another service
+        assume_own = "assume-own",
+        /// Include messages that were put back before; they have probably run, and run again
+        again = "again",
+        /// Include messages of sagas that have ended or are being undone
+        include_closed_sagas = "include-closed-sagas",
+    }
+}
+
+/// The checks before a handover, with the flags that override them.
+pub struct Handover {
+    guard: HandoverGuard,
+    sagas: ClosedSagas,
+}
+
+impl Handover {
+    pub fn new(guard: HandoverGuard, settings: &Settings) -> Self {
+        Self { guard, sagas: ClosedSagas::new(settings, guard.include_closed_sagas) }
+    }
+
+    pub fn recorded(parameters: &Value, settings: &Settings) -> Self {
+        Self::new(HandoverGuard::recorded(parameters), settings)
+    }
+
+    pub fn given(&self) -> Vec<&'static str> {
+        self.guard.given()
+    }
+
+    /// Adds the objections of [`object`], and objects to messages of closed sagas.
+    pub async fn check<F: AsRef<ResolvedLetter>>(
+        &self,
+        tx: &mut ReadTx<'_>,
+        planned: &mut [Planned<F>],
+    ) -> Result<()> {
+        object(tx, planned).await?;
+        self.sagas.check(tx, planned).await
+    }
+}
+
+/// Objects to messages that may belong to another service, could run twice, or must run at most once.
+pub async fn object<F: AsRef<ResolvedLetter>>(tx: &mut ReadTx<'_>, planned: &mut [Planned<F>]) -> Result<()> {
+    let several = tx.capabilities().services.len() > 1;
+    let (owners, unreadable) = owners(tx, planned).await?;
+    let ids: Vec<Uuid> = letters(planned).map(|letter| letter.dead_letter_id).collect();
+    let back = dead_letters::back_in_work(tx, &ids).await?;
+    let before = dead_letters::put_back_before(tx, &ids).await?;
+    for item in planned {
+        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else { continue };
+        let letter = &found.letter;
+        let owner = owners.get(&letter.dead_letter_id);
+        item.objections.extend(owner.and_then(|candidate| not_ours(candidate, several)));
+        if back.contains(&letter.dead_letter_id) {
+            item.objections.push(already_back(letter));
+        }
+        if before.get(&letter.dead_letter_id) == Some(&false) {
+            item.objections.push(has_run(replay_table(letter)));
+        }
+        item.objections.extend(owners.values().find_map(|other| runs_from(letter, other)));
+        item.objections
+            .extend(unreadable.iter().find(|odd| odd.source_id == letter.source_id).map(unknown_rival));
+        item.objections.extend(at_most_once(found));
+    }
+    Ok(())
+}
+
+fn already_back(letter: &DeadLetter) -> Objection {
+    let table = replay_table(letter).map_or("work table", WorkTable::name);
+    let message = format!("the message is already back in the {table}; it would run twice");
+    Objection::new("already-back", message)
+}
+
+/// Objects if the message can also run from another dead letter, or already has.
+fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
+    let id = other.letter.dead_letter_id;
+    match rivalry(letter, other)? {
+        Rivalry::Unrecovered => {
+            let message = format!(
+                "the message has another dead letter, {id} ({}), and would run twice; give one of them up first",
+                other.letter.recovery_status
+            );
+            Some(Objection::new("other-incarnation", message))
+        }
+        Rivalry::RecoveredSince => {
+            let message =
+                format!("the message was recovered from a later dead letter, {id}, and would run twice");
+            Some(Objection::new("ran-since", message))
+        }
+    }
+}
+
+/// The objection for a message that has another, unreadable dead letter.
+pub fn unknown_rival(odd: &UnreadableLetter) -> Objection {
+    let message =
+        format!("the message has another dead letter, from which it may run as well: {}", odd.sentence());
+    Objection::new("unreadable", message)
+}
+
+/// Warns about what the service's recovery will do and what it loses.
+///
+/// `asked` means that a person requested the recovery. For a message that only the service can put back, it then counts
+/// as the first attempt.
+pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
+    rules: RecoveryRules,
+    planned: &mut [Planned<F>],
+    asked: bool,
+) {
+    for item in planned {
+        let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else { continue };
+        // The warnings suggest a replay, which is no help if an objection cannot be overridden.
+        if item.objections.iter().all(|objection| objection.flag.is_some()) {
+            item.warnings.extend(consequences(rules, found, asked));
+        }
+    }
+}
+
+/// Objects to deleting a dead letter that may belong to another service, or that keeps its message from running twice.
+pub async fn check_deletion(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
+    let several = tx.capabilities().services.len() > 1;
+    let (owners, _) = owners(tx, planned).await?;
+    for item in planned {
+        let Some(found) = &item.facts else { continue };
+        let Some(candidate) = owners.get(&found.letter.dead_letter_id) else { continue };
+        item.objections.extend(not_ours(candidate, several));
+        let needed = owners.values().find(|other| {
+            unrecovered(&other.letter) && rivalry(&other.letter, candidate) == Some(Rivalry::RecoveredSince)
+        });
+        item.objections.extend(needed.map(|other| {
+            let message = format!(
+                "another dead letter of its message, {}, still needs it: it shows that the message ran; delete that one first",
+                other.letter.dead_letter_id
+            );
+            Objection::new("still-needed", message)
+        }));
+    }
+    Ok(())
+}
+
+/// Warns about dead letters that may belong to another service, for decisions that hand nothing over.
+pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
+    let several = tx.capabilities().services.len() > 1;
+    let (owners, _) = owners(tx, planned).await?;
+    for item in planned {
+        let Some(found) = &item.facts else { continue };
+        let owner = owners.get(&found.letter.dead_letter_id);
+        item.warnings.extend(owner.and_then(|candidate| not_ours(candidate, several)).map(|why| why.message));
+    }
+    Ok(())
+}
+
+fn letters<F: AsRef<ResolvedLetter>>(planned: &[Planned<F>]) -> impl Iterator<Item = &DeadLetter> {
+    planned.iter().filter_map(|item| item.facts.as_ref()).map(|facts| &facts.as_ref().letter)
+}
+
+/// Finds the owners of all dead letters of these messages, by dead letter id. Unreadable ones are returned separately.
+async fn owners<F: AsRef<ResolvedLetter>>(
+    tx: &mut ReadTx<'_>,
+    planned: &[Planned<F>],
+) -> Result<(BTreeMap<Uuid, Candidate>, Vec<UnreadableLetter>)> {
+    let ids: Vec<Uuid> = letters(planned).map(|letter| letter.dead_letter_id).collect();
+    let found = match ids.as_slice() {
+        [] => replay_owners::ReplayCandidates::default(),
+        ids => replay_owners::find(tx, ids).await?,
+    };
+    let by_id = |candidate: Candidate| (candidate.letter.dead_letter_id, candidate);
+    Ok((found.candidates.into_iter().map(by_id).collect(), found.unreadable))
+}
+
+/// Objects if the message must run at most once.
+fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
+    found.at_most_once.as_ref().map(|schedule| {
+        let message = format!(
+            "it is a message of the schedule {schedule}, which must run at most once; the service could run it again"
+        );
+        Objection::unless(BREAK_AT_MOST_ONCE, "at-most-once", message)
+    })
+}
+
+/// What the service will do with a dead letter that is due, and what that loses, as sentences.
+fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Vec<String> {
+    let letter = &found.letter;
+    let (id, reason) = (letter.dead_letter_id, letter.failure_reason);
+    let by_service = only_by_service(rules, letter);
+    let step = next_step(reason, if by_service && asked { 0 } else { letter.recovery_attempts });
+    let mut told = vec![step.sentence(reason)];
+    match step {
+        PolicyStep::End { policy } if by_service && policy.max_attempts == 0 => {}
+        PolicyStep::End { .. } if by_service => {
+            let retry = command!("dlq retry-by-service {id}");
+            told.push(format!("{retry} gives it new tries, if its error allows any"));
+        }
+        PolicyStep::End { .. } => told.push(format!("{} puts it back all the same", command!("replay {id}"))),
+        PolicyStep::Recover { .. } => {
+            let lost = match SourceTable::from_wh_name(&letter.source_table) {
+                Some(_) if rules.follows_message => "its place in the stream",
+                Some(SourceTable::Outbox) => {
+                    "scope, event flag, flags, envelope type, partition and its place in the stream"
+                }
+                Some(SourceTable::Inbox | SourceTable::Broker) => {
+                    "scope, event flag, flags, handler name, partition and its place in the stream"
+                }
+                Some(SourceTable::Perspective) => "partition and priority",
+                None => "an unknown part of it",
+            };
+            let keeps = match by_service {
+                true => String::new(),
+                false => format!("; {} keeps more", command!("replay {id}")),
+            };
+            told.push(format!("the service's recovery loses {lost}{keeps}"));
+        }
+    }
+    if rules.follows_message && found.parked {
+        told.push(format!(
+            "it was parked and comes back parked: it and the messages behind it wait until {}",
+            command!("unpark {}", letter.source_id)
+        ));
+    }
+    told
+}
+
+/// Objects if only the service can put the message back, and its policy never does.
+pub fn never_tried(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objection> {
+    let reason = letter.failure_reason;
+    let never = only_by_service(rules, letter) && policy(reason).max_attempts == 0;
+    never.then(|| {
+        let message =
+            format!("the service never recovers a message that died of {reason}: it would hold it again");
+        Objection::new("never-recovered", message)
+    })
+}

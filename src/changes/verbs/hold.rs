@@ -1,0 +1,112 @@
+//! The rules of `dlq hold`.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::disposition::{self, Author, DispositionGuard};
+use super::handover::{self, Handover};
+use super::others;
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::settings::Settings;
+use crate::store::record::bulk::reserved;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::dispositions::Decision;
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan.
+pub fn holding(parameters: &Value, author: Author, settings: &Settings) -> impl Verb + use<> {
+    Holding {
+        until_deploy: parameters["until_deploy"] == true,
+        guard: DispositionGuard::recorded(parameters),
+        handover: Handover::recorded(parameters, settings),
+        author,
+    }
+}
+
+pub struct Holding {
+    pub until_deploy: bool,
+    pub guard: DispositionGuard,
+    pub handover: Handover,
+    pub author: Author,
+}
+
+impl Holding {
+    fn disposition(&self) -> Disposition {
+        if self.until_deploy { Disposition::NONE } else { Disposition::HOLD_INDEFINITELY }
+    }
+}
+
+impl Verb for Holding {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::Hold
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        [self.guard.given(), self.handover.given()].concat()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({"until_deploy": self.until_deploy})
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let stays = tx.capabilities().recovery().sweep_keeps_held;
+        let mut planned = disposition::find(tx, ids, false).await?;
+        others::warn(tx, &mut planned).await?;
+        let held = |letter: &DeadLetter| {
+            letter.recovery_status == RecoveryStatus::HELD && letter.disposition == self.disposition()
+        };
+        let letters = planned.iter().filter_map(|item| Some(&item.facts.as_ref()?.letter));
+        let all_held: Vec<Uuid> =
+            letters.filter(|letter| held(letter)).map(|letter| letter.dead_letter_id).collect();
+        let reserved = reserved(tx, &all_held).await?;
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            item.objections.extend(disposition::given_up(letter));
+            if held(letter) && !reserved.contains(&letter.dead_letter_id) {
+                item.objections.push(Objection::new("held", "it is held already"));
+            }
+            item.effect = match (self.until_deploy, stays) {
+                (false, _) => "held: the service leaves it alone until a person decides, also after a deploy",
+                (true, false) => "held until the next deploy; then the service recovers it by itself",
+                (true, true) => "held: the service leaves it alone, also after a deploy",
+            }
+            .to_owned();
+            if self.until_deploy && stays {
+                item.warnings.push(
+                    "a deploy of this service does not release held dead letters: this one stays held until a person or a canary campaign of the service releases it"
+                        .to_owned(),
+                );
+            }
+        }
+        // A deploy or a campaign ends such a hold without any checks, so run them now.
+        if self.until_deploy {
+            self.handover.check(tx, &mut planned).await?;
+            if !stays {
+                handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);
+            }
+        } else {
+            handover::warn(tx, &mut planned).await?;
+        }
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        disposition::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        disposition::decide(tx, items, Decision::Hold, self.disposition(), &self.author, |_| None).await
+    }
+}

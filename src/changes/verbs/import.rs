@@ -1,0 +1,191 @@
+//! The rules of `dlq import`.
+
+use std::collections::BTreeMap;
+use std::fs::File;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::disposition::Author;
+use super::import_file::{self, ImportFile};
+use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::context::Context;
+use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::domain::printed::command;
+use crate::domain::tables::SourceTable;
+use crate::domain::tables::table_name;
+use crate::error::{Error, Result};
+use crate::store::service::dead_letter_copies::{self, Arrival};
+use crate::store::service::writes::imports;
+use crate::store::{AuditedTx, ReadTx};
+
+/// How many bytes are sent to the server at once. The last line may exceed the limit.
+const BATCH_BYTES: usize = 8 * 1024 * 1024;
+
+pub async fn scan(context: &mut Context<'_>, name: &str, file: File) -> Result<(ImportFile, Vec<Uuid>)> {
+    let columns = context.store.read(async |tx| dead_letter_copies::columns(tx).await).await?;
+    let progress = context.console.progress("reading dead letters", None);
+    ImportFile::scan(name, file, columns, &progress).await
+}
+
+/// Rebuilds the verb from a recorded plan.
+///
+/// Fails if the file is missing or has changed. An import from standard input needs the same input again.
+pub async fn importing(
+    parameters: &Value,
+    author: Author,
+    context: &mut Context<'_>,
+) -> Result<impl Verb + use<>> {
+    let name = parameters["file"].as_str().unwrap_or("-").to_owned();
+    if name == "-" && context.console.on_terminal() {
+        return Err(Error::usage(
+            "this import was planned from standard input, and needs the same input again",
+        )
+        .hint("run the command again with `< FILE` behind it"));
+    }
+    let file = import_file::open(&name, context.console).map_err(|error| {
+        error.hint("put the file back where it was when the import was planned").hint(format!(
+            "or run {} again: dead letters that are there already stay as they are",
+            command!("dlq import FILE")
+        ))
+    })?;
+    let (lines, _) = scan(context, &name, file).await?;
+    if parameters["content"] != lines.digest() {
+        let what = import_file::display_name(&name);
+        return Err(Error::conflict(format!(
+            "nothing was changed: {what} differs from the file that was planned"
+        )));
+    }
+    Ok(Importing { lines, name, as_they_were: parameters["as_they_were"] == true, author })
+}
+
+pub struct Importing {
+    pub lines: ImportFile,
+    pub name: String,
+    pub as_they_were: bool,
+    pub author: Author,
+}
+
+impl Importing {
+    /// Splits the ids into batches whose lines fit in memory together.
+    fn portions<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
+        let (mut portions, mut from, mut bytes) = (Vec::new(), 0, 0);
+        for (position, id) in ids.iter().enumerate() {
+            bytes += self.lines.length(*id);
+            if bytes >= BATCH_BYTES || position + 1 == ids.len() {
+                portions.push(&ids[from..=position]);
+                (from, bytes) = (position + 1, 0);
+            }
+        }
+        portions
+    }
+
+    fn read(&self, ids: &[Uuid]) -> Result<Vec<String>> {
+        ids.iter().map(|id| self.lines.line(*id)).collect()
+    }
+
+    fn judge(&self, id: Uuid, arrival: std::result::Result<Arrival, String>) -> Planned<Arrival> {
+        let arrival = match arrival {
+            Ok(arrival) => arrival,
+            Err(why) => {
+                let mut item = Planned::unknown(id, self.lines.misfit(id, why));
+                item.objections.iter_mut().for_each(|objection| objection.code = "malformed");
+                return item;
+            }
+        };
+        let mut objections = Vec::new();
+        if SourceTable::from_wh_name(&arrival.source_table).is_none() {
+            let unknown = format!("its source table '{}' is not known", arrival.source_table);
+            objections.push(Objection::new("unknown-table", unknown));
+        }
+        match (arrival.there, arrival.same) {
+            (true, true) => objections.push(Objection::new("already-there", "the service has it already")),
+            (true, false) => objections.push(Objection::new(
+                "differs",
+                "the service has a different dead letter with this id, and keeps it",
+            )),
+            _ => {}
+        }
+        let mut warnings = Vec::new();
+        let effect = match (arrival.open, self.as_they_were) {
+            (true, false) => "added, held",
+            (true, true) => {
+                warnings.push("the service may recover it by itself at once".to_owned());
+                "added as it was"
+            }
+            (false, _) => "added as it was: recovered or given up",
+        };
+        Planned {
+            named: id,
+            target: Some(Target {
+                source_table: table_name(&arrival.source_table),
+                message_id: arrival.source_id,
+                dead_letter_id: Some(arrival.dead_letter_id),
+                stream_id: arrival.stream_id,
+            }),
+            objections,
+            warnings,
+            effect: effect.to_owned(),
+            facts: Some(arrival),
+        }
+    }
+}
+
+impl Verb for Importing {
+    type Facts = Arrival;
+
+    fn action(&self) -> Action {
+        Action::Import
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({"file": self.name, "as_they_were": self.as_they_were, "content": self.lines.digest()})
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Arrival>>> {
+        let mut planned = Vec::with_capacity(ids.len());
+        for portion in self.portions(ids) {
+            let arrivals = dead_letter_copies::arrivals(tx, &self.read(portion)?).await?;
+            planned.extend(portion.iter().zip(arrivals).map(|(id, arrival)| self.judge(*id, arrival)));
+        }
+        Ok(planned)
+    }
+
+    /// There is no row to lock yet. One that is inserted concurrently is left alone.
+    async fn lock(&self, _: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        Ok(Locks::without_lookup(ids.iter().copied().collect()))
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<Arrival>)],
+    ) -> Result<Vec<Outcome>> {
+        let ids: Vec<Uuid> = items.iter().map(|(_, item)| item.named).collect();
+        let mut came = BTreeMap::new();
+        for portion in self.portions(&ids) {
+            let lines = self.read(portion)?;
+            let of_portion = items.iter().filter(|(_, item)| portion.contains(&item.named));
+            let messages: Vec<Uuid> =
+                of_portion.filter_map(|(_, item)| Some(item.target.as_ref()?.message_id)).collect();
+            let (hold, entry) = (!self.as_they_were, self.author.entry());
+            came.extend(imports::import(tx, &lines, &messages, hold, entry).await?);
+        }
+        let outcome = |item: &Planned<Arrival>| {
+            if let Some(left) = came.get(&item.named) {
+                let after = json!({"dead_letter_id": item.named, "left": left});
+                return done(item, item.effect.clone(), after);
+            }
+            Outcome {
+                code: Some("already-there".to_owned()),
+                message: "it was added by somebody else meanwhile, or the broker's message has a dead letter already".to_owned(),
+                ..moved(item)
+            }
+        };
+        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+    }
+}

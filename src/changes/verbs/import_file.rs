@@ -1,0 +1,291 @@
+//! Reads an import file without holding it in memory.
+//!
+//! The file is scanned once, and single lines are then read on demand. CSV records are converted to lines of ndjson.
+
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+use std::fmt;
+use std::fs::{self, File, OpenOptions};
+use std::io::{self, BufReader, Read, Seek, SeekFrom};
+
+use serde_json::Value;
+use serde_json::value::RawValue;
+use sha2::{Digest, Sha256};
+use uuid::Uuid;
+
+use super::import_csv::CsvColumns;
+use crate::error::{Error, ExitStatus, Result};
+use crate::input::records::{Records, unreadable};
+use crate::input::times;
+use crate::input::unicode::{Encoding, utf8};
+use crate::store::service::dead_letter_copies::ColumnName;
+use crate::ui::{Console, Progress};
+
+const BUFFER_BYTES: usize = 256 * 1024;
+/// The scan yields this often, so that Ctrl-C is noticed.
+const LINES_PER_YIELD: usize = 1_000;
+/// How many bad lines an error lists.
+const MAX_LISTED_ERRORS: usize = 5;
+
+/// A file with one dead letter on each line, indexed by their unique ids.
+pub struct ImportFile {
+    file: RefCell<File>,
+    /// The columns of wh_dead_letters.
+    known: Vec<ColumnName>,
+    /// Set if the file is CSV.
+    columns: Option<CsvColumns>,
+    /// Sorted by id.
+    places: Vec<LinePosition>,
+    /// The SHA-256 of the whole file.
+    digest: String,
+}
+
+/// What is wrong with a line, or with one of its columns.
+#[derive(Debug)]
+pub(super) struct LineError {
+    column: Option<String>,
+    why: String,
+}
+
+impl LineError {
+    pub(super) fn with(column: &str, why: impl Into<String>) -> Self {
+        Self { column: Some(column.to_owned()), why: why.into() }
+    }
+}
+
+impl From<String> for LineError {
+    fn from(why: String) -> Self {
+        Self { column: None, why }
+    }
+}
+
+impl fmt::Display for LineError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(column) = &self.column {
+            write!(f, ", column {column}")?;
+        }
+        write!(f, ": {}", self.why)
+    }
+}
+
+struct LinePosition {
+    id: Uuid,
+    start: u64,
+    length: usize,
+    line: u64,
+}
+
+/// Opens a file, or standard input for `-`. Input that is not seekable or not UTF-8 is copied to a temporary file.
+pub fn open(name: &str, console: &mut Console) -> Result<File> {
+    let failure = |error: io::Error| unreadable(display_name(name), error);
+    let mut file = match name {
+        "-" => temporary_copy(console.stdin()),
+        // A pipe can be read only once, but an import reads twice.
+        name => File::open(name).and_then(|mut file| match file.metadata()?.file_type().is_file() {
+            true => Ok(file),
+            false => temporary_copy(&mut file),
+        }),
+    }
+    .map_err(failure)?;
+    let mut head = Vec::new();
+    let read = file.by_ref().take(4).read_to_end(&mut head).and_then(|_| file.rewind());
+    read.map_err(failure)?;
+    match Encoding::of(&head) {
+        Ok(Encoding::Utf8) => Ok(file),
+        _ => utf8(file).and_then(|mut text| temporary_copy(&mut text)).map_err(failure),
+    }
+}
+
+/// The name of the file in messages.
+pub fn display_name(name: &str) -> &str {
+    if name == "-" { "standard input" } else { name }
+}
+
+/// Copies the input to an unlinked file, which disappears when the process ends.
+fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
+    let path = std::env::temp_dir().join(format!("whizbang-import-{}", Uuid::now_v7()));
+    let mut options = OpenOptions::new();
+    options.read(true).write(true).create_new(true);
+    #[cfg(unix)]
+    std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
+    let mut file = options.open(&path)?;
+    fs::remove_file(&path)?;
+    io::copy(source, &mut file)?;
+    file.rewind()?;
+    Ok(file)
+}
+
+/// Hashes all that is read.
+struct HashingReader<'f> {
+    file: &'f File,
+    content: &'f mut Sha256,
+}
+
+impl Read for HashingReader<'_> {
+    fn read(&mut self, out: &mut [u8]) -> io::Result<usize> {
+        let read = self.file.read(out)?;
+        self.content.update(&out[..read]);
+        Ok(read)
+    }
+}
+
+impl ImportFile {
+    /// Validates and indexes the file, and returns the ids in file order.
+    ///
+    /// Columns that do not match the table are a schema error (7). Other bad lines are listed in a usage error (2).
+    pub(super) async fn scan(
+        name: &str,
+        file: File,
+        known: Vec<ColumnName>,
+        progress: &Progress,
+    ) -> Result<(Self, Vec<Uuid>)> {
+        let name = display_name(name);
+        let (mut ids, mut places, mut wrong, mut content) =
+            (Vec::new(), Vec::new(), Vec::new(), Sha256::new());
+        let source = HashingReader { file: &file, content: &mut content };
+        let mut records = Records::new(name, BufReader::with_capacity(BUFFER_BYTES, source))?;
+        let columns = match records.first_sign()? {
+            Some(b'{') | None => None,
+            Some(b'[') => {
+                let whole =
+                    Error::usage(format!("{name} is one JSON list, and an import reads one object a line"));
+                return Err(whole.hint("write it as lines with `jq -c '.[]'`"));
+            }
+            Some(_) => Some(CsvColumns::find(&mut records, &known)?),
+        };
+        while match &columns {
+            Some(_) => records.next_record()?,
+            None => records.next_line()?,
+        } {
+            let (line, (start, length)) = (records.line(), records.bytes());
+            let json = match &columns {
+                Some(columns) => columns.json(records.record()).map(|json| json.map(Cow::Owned)),
+                None => records.text().map(|text| Some(Cow::Borrowed(text))).map_err(LineError::from),
+            };
+            let found = match json {
+                Ok(Some(json)) => id_of(&json, &known).map_err(|why| column_mismatch(name, line, &why))?,
+                Ok(None) => continue,
+                Err(why) => Err(why),
+            };
+            match found {
+                Ok(id) => {
+                    ids.push(id);
+                    places.push(LinePosition { id, start, length, line });
+                }
+                Err(why) => wrong.push(format!("line {line}{why}")),
+            }
+            if (ids.len() + wrong.len()) % LINES_PER_YIELD == 0 {
+                progress.set(ids.len() as u64);
+                tokio::task::yield_now().await;
+            }
+        }
+        drop(records);
+        places.sort_by_key(|place| place.id);
+        let twice = places.windows(2).filter(|pair| pair[0].id == pair[1].id);
+        wrong.extend(twice.map(|pair| {
+            format!("line {}: dead letter {} is in line {} already", pair[1].line, pair[0].id, pair[0].line)
+        }));
+        if wrong.is_empty() {
+            let digest = content.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
+            return Ok((Self { file: RefCell::new(file), known, columns, places, digest }, ids));
+        }
+        let count = wrong.len();
+        let told = wrong.iter().take(MAX_LISTED_ERRORS);
+        Err(told.fold(
+            Error::usage(format!(
+                "{name}: {count} lines are no dead letters of an export; nothing was changed"
+            )),
+            |error, why| error.hint(why.clone()),
+        ))
+    }
+
+    pub(super) fn digest(&self) -> &str {
+        &self.digest
+    }
+
+    /// Reads the line of a dead letter as JSON. Fails if the file has changed since the scan.
+    pub(super) fn line(&self, id: Uuid) -> Result<String> {
+        let changed = || Error::new(ExitStatus::Failed, "the file changed while it was read");
+        let place = self.places.binary_search_by_key(&id, |place| place.id).map_err(|_| changed())?;
+        let LinePosition { start, length, .. } = self.places[place];
+        let mut bytes = vec![0; length];
+        let mut file = self.file.borrow_mut();
+        file.seek(SeekFrom::Start(start))
+            .and_then(|_| file.read_exact(&mut bytes))
+            .map_err(|error| changed().because(error))?;
+        match &self.columns {
+            Some(columns) => columns.json(&bytes).ok().flatten().ok_or_else(changed),
+            None => String::from_utf8(bytes).map_err(|error| changed().because(error)),
+        }
+    }
+
+    /// Describes a dead letter that the table rejected, with its line and, if possible, the column.
+    pub(super) fn misfit(&self, id: Uuid, why: String) -> String {
+        let wrong =
+            self.line(id).ok().and_then(|line| invalid_integer(&line, &self.known)).unwrap_or(why.into());
+        let place = self.places.binary_search_by_key(&id, |place| place.id);
+        format!("line {}{wrong}", place.map_or(0, |place| self.places[place].line))
+    }
+
+    /// How long the line of an id is, in bytes.
+    pub(super) fn length(&self, id: Uuid) -> usize {
+        let place = self.places.binary_search_by_key(&id, |place| place.id);
+        place.map_or(0, |place| self.places[place].length)
+    }
+}
+
+/// Finds the first integer column whose value is not an integer.
+fn invalid_integer(line: &str, columns: &[ColumnName]) -> Option<LineError> {
+    let fields: BTreeMap<String, Value> = serde_json::from_str(line).ok()?;
+    columns.iter().filter(|column| column.is_number).find_map(|column| {
+        let text = match fields.get(&column.name)? {
+            Value::Null => return None,
+            Value::String(text) => text.clone(),
+            value => value.to_string(),
+        };
+        text.trim()
+            .parse::<i64>()
+            .err()
+            .map(|_| LineError::with(&column.name, format!("'{text}' is no whole number")))
+    })
+}
+
+/// Builds the error for a line whose columns do not match the table.
+fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
+    Error::schema(format!("{name}, line {line}: {why}; nothing was changed"))
+        .hint("an import goes into a service of the export's era or a later one")
+}
+
+/// Validates a line and returns its dead letter id.
+///
+/// The outer error is an unknown column or a missing required one. The inner error affects only this line.
+fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, String> {
+    let fields: BTreeMap<String, &RawValue> = match serde_json::from_str(line) {
+        Ok(fields) => fields,
+        Err(error) => return Ok(Err(format!("it is no JSON object: {error}").into())),
+    };
+    // Optional columns that the service has added since the export may be missing.
+    if let Some(missing) = columns.iter().find(|column| column.required && !fields.contains_key(&column.name))
+    {
+        return Err(format!("it has no column {}", missing.name));
+    }
+    if let Some(unknown) = fields.keys().find(|name| !columns.iter().any(|column| column.name == **name)) {
+        return Err(format!("the table has no column {unknown}"));
+    }
+    for column in columns {
+        let Some(value) = fields.get(&column.name).map(|value| value.get()) else { continue };
+        if value == "null" {
+            if column.required {
+                return Ok(Err(LineError::with(&column.name, "it is null")));
+            }
+        } else if column.is_time {
+            let time: String = serde_json::from_str(value).unwrap_or_else(|_| value.to_owned());
+            if let Err(why) = times::check(&time) {
+                return Ok(Err(LineError::with(&column.name, why)));
+            }
+        }
+    }
+    let id = fields.get("dead_letter_id").map_or("", |id| id.get());
+    Ok(serde_json::from_str(id).map_err(|_| LineError::with("dead_letter_id", format!("{id} is not an id"))))
+}

@@ -1,0 +1,28 @@
+//! The rules of each change: one implementation of [`Verb`](super::Verb) for each, and the guards that they share.
+//!
+//! A command builds its verb from flags. `operation apply` rebuilds it from the parameters of a recorded plan.
+
+mod closed_sagas;
+pub mod disposition;
+pub mod give_up;
+pub mod handover;
+pub mod hold;
+pub mod import;
+mod import_csv;
+pub mod import_file;
+pub mod note;
+mod others;
+pub mod park;
+pub mod promote;
+pub mod purge;
+pub mod release;
+pub mod release_cohort;
+pub mod replay;
+pub mod resolve;
+pub mod restore;
+pub mod retry;
+pub mod retry_by_service;
+pub mod sweep;
+pub mod undo;
+pub mod unhold;
+pub mod unpark;

@@ -1,0 +1,66 @@
+//! The rules of `dlq note`.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::disposition::{self, Author};
+use super::handover;
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::context::Context;
+use crate::domain::change::{Action, Outcome, Planned};
+use crate::error::Result;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan.
+pub fn noting(parameters: &Value, context: &Context<'_>) -> Result<impl Verb + use<>> {
+    let text = parameters["text"].as_str().unwrap_or_default().to_owned();
+    Ok(Noting { author: Author::with_text(context, text.clone())?, text })
+}
+
+pub struct Noting {
+    pub text: String,
+    pub author: Author,
+}
+
+impl Verb for Noting {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::Note
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({"text": self.text})
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+        // Recovered dead letters accept notes too, because the outcome is worth recording.
+        let mut planned = disposition::find(tx, ids, true).await?;
+        handover::warn(tx, &mut planned).await?;
+        for item in &mut planned {
+            item.effect = "the note is added".to_owned();
+            if item.facts.as_ref().is_some_and(|found| found.letter.recovered_at.is_some()) {
+                item.warnings
+                    .push("it was recovered: after a while the service deletes it, with the note".to_owned());
+            }
+        }
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        disposition::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        disposition::note(tx, items, &self.author).await
+    }
+}

@@ -1,0 +1,45 @@
+//! Checks the other dead letters of a message.
+
+use std::collections::BTreeSet;
+
+use uuid::Uuid;
+
+use crate::domain::change::Planned;
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::replay::choice::replay_table;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::dead_letters::{self, ResolvedLetter};
+
+/// Warns if the service will bring a message back from another dead letter, whatever is decided about this one.
+pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
+    let letters = || planned.iter().filter_map(|item| item.facts.as_ref()).map(|found| &found.letter);
+    let messages: BTreeSet<Uuid> = letters().map(|letter| letter.source_id).collect();
+    let decided: BTreeSet<Uuid> = letters().map(|letter| letter.dead_letter_id).collect();
+    let messages: Vec<Uuid> = messages.into_iter().collect();
+    let recovery = tx.capabilities().recovery();
+    let known = dead_letters::named(tx, &messages).await?;
+    for item in planned {
+        let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else { continue };
+        let Some(known) = known.get(&letter.source_id) else { continue };
+        let others = known.found.iter().map(|found| &found.letter);
+        let comes_back = |other: &&DeadLetter| {
+            other.source_id == letter.source_id
+                && !decided.contains(&other.dead_letter_id)
+                && replay_table(other) == replay_table(letter)
+                && other.next(recovery).comes_back()
+        };
+        let told = others.filter(comes_back).map(|other| {
+            format!(
+                "the service {} put the message back from its other dead letter {}",
+                other.next(recovery).certainty(),
+                other.dead_letter_id
+            )
+        });
+        let odd = known.unreadable.iter().map(|odd| {
+            format!("the service may put the message back from its other dead letter {}", odd.sentence())
+        });
+        item.warnings.extend(told.chain(odd));
+    }
+    Ok(())
+}

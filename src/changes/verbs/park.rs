@@ -1,0 +1,126 @@
+//! The rules of `park`.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::changes::work::line::Lines;
+use crate::changes::work::retention::{self, Renewals, RetentionFlag};
+use crate::changes::work::{self, cap};
+use crate::changes::{Locks, OnLocked, Subject, Verb};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::flags::moment::Moment;
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan. Fails if the recorded time is invalid or has passed.
+pub fn parking(parameters: &Value) -> Result<impl Verb + use<>> {
+    let until = parameters["until"].as_str().filter(|until| *until != "infinity").map(str::to_owned);
+    let until = Moment::new("--until of the plan", until, work::PLAN_ANEW)?;
+    Ok(Parking::new(until, RetentionFlag::recorded(parameters), work::Guards::recorded(parameters)))
+}
+
+pub struct Parking {
+    until: Moment,
+    retention: RetentionFlag,
+    guards: work::Guards,
+    lines: Lines,
+}
+
+impl Parking {
+    pub fn new(until: Moment, retention: RetentionFlag, guards: work::Guards) -> Self {
+        Self { until, retention, guards, lines: Lines::default() }
+    }
+
+    pub fn indefinitely(retention: RetentionFlag, guards: work::Guards) -> Self {
+        Self::new(Moment::none(), retention, guards)
+    }
+
+    fn until(&self) -> Instant {
+        self.until.at().unwrap_or(Instant::Infinity)
+    }
+}
+
+impl Verb for Parking {
+    type Facts = WorkRow;
+
+    fn action(&self) -> Action {
+        Action::Park
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        self.guards.only(table);
+        self.lines.forget();
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        let mut given = self.guards.given();
+        given.extend(self.retention.given());
+        given
+    }
+
+    fn parameters(&self) -> Value {
+        let until = self.until.recorded();
+        let until = if until.is_null() { json!(Instant::Infinity) } else { until };
+        json!({"until": until, "table": self.guards.table()})
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+        self.until.fix(tx.now())?;
+        let until = self.until();
+        let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
+        self.lines.look(tx, &planned).await?;
+        let (retention, now) = (retention::of(tx, &planned).await?, tx.now());
+        for item in &mut planned {
+            let Some(row) = item.facts.as_ref() else { continue };
+            item.effect = match until {
+                Instant::Infinity => "parked: it does not run until it is unparked".to_owned(),
+                time => format!("parked until {}", time.rfc3339()),
+            };
+            if row.parked() && until == Instant::Infinity {
+                item.objections.push(Objection::new("parked", "it is parked already"));
+            }
+            // Parking until a time can make a row run sooner: it may be scheduled for later, or be under a lease.
+            let kept = row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
+            if until != Instant::Infinity && kept {
+                item.objections.extend(work::at_most_once(row));
+            }
+            item.objections.extend(work::state_missing(row, self.guards.table()));
+            item.objections.extend(work::coalescing(row));
+            item.warnings.extend(self.lines.freezes(row));
+            if until != Instant::Infinity && cap::at_cap(row, DEFAULT_MAX_ATTEMPTS) {
+                item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
+            }
+            retention::check(item, Some(until), (retention, now), self.guards.table());
+        }
+        Ok(planned)
+    }
+
+    async fn subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[Planned<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, Subject>> {
+        Ok(work::subjects(planned))
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        // Reject a time in the past before waiting for a lock.
+        self.until.fix(tx.now())?;
+        let found = work::locate(tx, ids, &self.guards).await?;
+        work::lock(tx, found, &self.lines).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<WorkRow>)],
+    ) -> Result<Vec<Outcome>> {
+        work::reschedule(tx, items, false, &Renewals::default(), |_| Some(self.until())).await
+    }
+}

@@ -1,0 +1,101 @@
+//! The rules of `dlq purge`.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::disposition::{self, dead_letter_id};
+use super::handover;
+use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::domain::change::{Action, ItemResult, Objection, Outcome, Planned};
+use crate::domain::replay::choice::unrecovered;
+use crate::domain::status::RecoveryStatus;
+use crate::error::Result;
+use crate::flags::recorded::overrides;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::purges;
+use crate::store::{AuditedTx, ReadTx};
+
+overrides! {
+    #[command(next_help_heading = "Guards")]
+    pub struct OwnerGuard {
+        /// Include dead letters that may belong to another service
+        assume_own = "assume-own",
+    }
+}
+
+/// Rebuilds the verb from a recorded plan.
+pub fn purging(parameters: &Value) -> impl Verb + use<> {
+    Purging {
+        keep: parameters["keep_seconds"].as_u64().unwrap_or_default(),
+        guard: OwnerGuard::recorded(parameters),
+    }
+}
+
+pub struct Purging {
+    /// The minimum time, in seconds, that the record keeps the deleted rows.
+    pub keep: u64,
+    pub guard: OwnerGuard,
+}
+
+impl Verb for Purging {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::Purge
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        self.guard.given()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({"keep_seconds": self.keep})
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let mut planned = disposition::find(tx, ids, true).await?;
+        handover::check_deletion(tx, &mut planned).await?;
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
+                let message = format!("it is {}, neither recovered nor given up", letter.recovery_status);
+                item.objections.push(Objection::new("unfinished", message));
+            }
+            item.effect = format!("deleted ({})", letter.recovery_status);
+        }
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        disposition::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        disposition::record_before(tx, items).await?;
+        let ids: Vec<Uuid> = items.iter().filter_map(|(_, item)| dead_letter_id(item)).collect();
+        let purged = purges::purge(tx, &ids).await?;
+        let outcome = |item: &Planned<ResolvedLetter>| {
+            let Some(found) = &item.facts else { return moved(item) };
+            if purged.contains(&found.letter.dead_letter_id) {
+                let after = json!({"status": "purged", "was": found.letter.recovery_status.to_string()});
+                return done(item, item.effect.clone(), after);
+            }
+            // The row is locked and finished, so this is the only remaining reason why it was not deleted.
+            Outcome {
+                result: ItemResult::Skipped,
+                code: Some("odd-body".to_owned()),
+                ..done(
+                    item,
+                    "its envelope is a JSON null, which `dlq restore` could not bring back",
+                    Value::Null,
+                )
+            }
+        };
+        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+    }
+}

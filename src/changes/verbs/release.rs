@@ -1,0 +1,168 @@
+//! The rules of `release`.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::changes::work::line::Lines;
+use crate::changes::work::retention::{self, Renewals, RetentionFlag};
+use crate::changes::work::{self, cap};
+use crate::changes::{Locks, OnLocked, Subject, Verb, done, moved};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::service::writes::compared::{self, AssignedValues};
+use crate::store::service::writes::schedules;
+use crate::store::service::{ring, work_rows};
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan.
+pub fn releasing(parameters: &Value) -> impl Verb + use<> {
+    Releasing::new(RetentionFlag::recorded(parameters), work::Guards::recorded(parameters))
+}
+
+pub struct Releasing {
+    lines: Lines,
+    retention: RetentionFlag,
+    renewals: Renewals,
+    guards: work::Guards,
+}
+
+impl Releasing {
+    pub fn new(retention: RetentionFlag, guards: work::Guards) -> Self {
+        Self { retention, guards, renewals: Renewals::default(), lines: Lines::default() }
+    }
+}
+
+impl Verb for Releasing {
+    type Facts = WorkRow;
+
+    fn action(&self) -> Action {
+        Action::Release
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        self.guards.only(table);
+        self.lines.forget();
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        [self.guards.given(), self.retention.given()].concat()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({"table": self.guards.table()})
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+        let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
+        self.lines.look(tx, &planned).await?;
+        let retention = retention::of(tx, &planned).await?;
+        let now = tx.now();
+        for item in &mut planned {
+            let Some(row) = item.facts.as_ref() else { continue };
+            let Some(holder) = row.instance_id else {
+                item.objections.extend(work::state_missing(row, self.guards.table()));
+                item.objections.push(Objection::new("no-lease", "nobody holds a lease on it"));
+                continue;
+            };
+            let alive = item.objections.iter().any(|objection| objection.code == "leased");
+            let why = match row.lease_expiry {
+                _ if alive => "is alive".to_owned(),
+                Some(expiry) if expiry < now => format!("ran out {}", expiry.relative_to(now)),
+                _ => "is gone".to_owned(),
+            };
+            item.effect = format!("the lease of instance {holder}, which {why}, is cleared");
+            item.objections.extend(work::at_most_once(row));
+            item.warnings.extend(work::coalesces(row));
+            let later = row.scheduled_for.filter(|time| *time > now);
+            self.lines.expect(row, later.is_none());
+            if let Some(time) = later {
+                item.warnings.push(match time {
+                    Instant::Infinity => "it stays parked".to_owned(),
+                    time => format!("it still waits until {}", time.rfc3339()),
+                });
+            }
+            if cap::at_cap(row, DEFAULT_MAX_ATTEMPTS) {
+                item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
+            }
+            item.warnings.extend(work::hard_to_claim(row, tx.capabilities()));
+            let due = row.scheduled_for;
+            self.renewals.check(item, due, (retention, now), self.guards.table());
+        }
+        Ok(planned)
+    }
+
+    fn together(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
+        self.lines.warn_of_blockers(planned, given);
+    }
+
+    async fn subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[Planned<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, Subject>> {
+        Ok(work::subjects(planned))
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        let found = work::locate(tx, ids, &self.guards).await?;
+        work::lock(tx, found, &self.lines).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<WorkRow>)],
+    ) -> Result<Vec<Outcome>> {
+        let (mut changed, mut rung) = (BTreeSet::new(), BTreeMap::new());
+        let now = tx.now();
+        let given = |row: &WorkRow| {
+            let mut given = json!({"instance_id": null, "lease_expiry": null});
+            if self.renewals.has(row) {
+                given["received_at"] = json!(now);
+            }
+            given
+        };
+        for table in WorkTable::ALL {
+            let of_table: Vec<(i32, &WorkRow, Uuid)> = items
+                .iter()
+                .filter_map(|(ordinal, item)| Some((*ordinal, item.facts.as_ref()?)))
+                .filter_map(|(ordinal, row)| Some((ordinal, row, row.instance_id?)))
+                .filter(|(_, row, _)| row.table == table)
+                .collect();
+            if of_table.is_empty() {
+                continue;
+            }
+            let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, ..)| *ordinal).collect();
+            let ids: Vec<Uuid> = of_table.iter().map(|(_, row, _)| row.message_id).collect();
+            let streams: Vec<Option<Uuid>> = of_table.iter().map(|(_, row, _)| row.stream_id).collect();
+            work_rows::record_before(tx, table, &ordinals, &ids).await?;
+            let item = |&(ordinal, row, _): &(i32, &WorkRow, Uuid)| AssignedValues {
+                ordinal,
+                message_id: row.message_id,
+                columns: given(row),
+            };
+            let items: Vec<AssignedValues> = of_table.iter().map(item).collect();
+            let operation = tx.operation_id();
+            let release = async |tx: &mut AuditedTx<'_>| {
+                let released = schedules::release(tx, table, &ids).await?;
+                self.renewals.apply(tx, of_table.iter().map(|(_, row, _)| *row), &released).await?;
+                Ok(released)
+            };
+            changed.extend(compared::change_rows(tx, table, operation, items, release).await?);
+            rung.insert(table, ring::work(tx, table, &streams).await?);
+        }
+        let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
+            Some(row) if changed.contains(&row.message_id) => {
+                done(item, work::with_ring(&item.effect, rung.get(&row.table)), given(row))
+            }
+            _ => moved(item),
+        };
+        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+    }
+}

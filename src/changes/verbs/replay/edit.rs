@@ -1,0 +1,150 @@
+//! The rules of `dlq edit`: a replay with a new body and a new message id.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::options::Options;
+use super::plan::Item;
+use super::verb::{Replaying, replayed};
+use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::dead_letter::RecoveryRules;
+use crate::domain::replay::facts::Body;
+use crate::domain::replay::objections::MAY_BE_DROPPED;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tables::WorkTable;
+use crate::domain::tables::table_name;
+use crate::error::{Error, Result};
+use crate::store::service::writes::dispositions::{self, Decision, Entry};
+use crate::store::service::writes::edits::{self, EditOutcome};
+use crate::store::service::writes::{compared, replay};
+use crate::store::service::{dead_letters, ring};
+use crate::store::{AuditedTx, ReadTx};
+
+pub struct Editing {
+    pub replay: Replaying,
+    pub options: Options,
+    pub edit: edits::Edit,
+    /// The JSON paths that differ.
+    pub changed: Vec<String>,
+    pub actor: String,
+    /// The line for the notes of the dead letter.
+    pub note: String,
+}
+
+impl Verb for Editing {
+    type Facts = Item;
+
+    fn action(&self) -> Action {
+        Action::Edit
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        self.replay.given()
+    }
+
+    fn parameters(&self) -> Value {
+        let mut parameters = self.replay.parameters();
+        parameters["message_id"] = json!(self.edit.message_id);
+        parameters
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {
+        let mut planned = self.replay.plan(tx, ids).await?;
+        object_to_uneditable(&mut planned, tx.capabilities().recovery());
+        for item in &mut planned {
+            let Some(known) = &item.facts else { continue };
+            item.warnings.retain(|warning| warning != MAY_BE_DROPPED);
+            if known.facts.table == Some(WorkTable::Outbox) {
+                item.warnings.push(
+                    "to a receiver the new id is another message: one that took the old one runs this one as well"
+                        .to_owned(),
+                );
+            }
+            if known.facts.details.event.is_some() {
+                item.warnings.push("its event in the event store keeps the old body".to_owned());
+            }
+            let places = self.changed.len();
+            let places = if places == 1 { "1 place".to_owned() } else { format!("{places} places") };
+            item.effect = format!("given up; with another body in {places} and a new id it {}", item.effect);
+        }
+        Ok(planned)
+    }
+
+    fn rows(&self, item: &Planned<Item>) -> Vec<Uuid> {
+        self.replay.rows(item)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        // An edit always names one id.
+        self.replay.lock(tx, ids, OnLocked::Wait).await
+    }
+
+    async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Item>)]) -> Result<Vec<Outcome>> {
+        let mut outcomes = Vec::with_capacity(items.len());
+        for (ordinal, item) in items {
+            outcomes.push(self.send(tx, *ordinal, item).await?);
+        }
+        Ok(outcomes)
+    }
+}
+
+impl Editing {
+    async fn send(&self, tx: &mut AuditedTx<'_>, ordinal: i32, item: &Planned<Item>) -> Result<Outcome> {
+        let Some((known, table)) = item.facts.as_ref().and_then(|known| Some((known, known.facts.table?)))
+        else {
+            return Ok(moved(item));
+        };
+        let choice = &known.facts.choice;
+        let letter = &choice.chosen.letter;
+        let image = (ordinal, letter.dead_letter_id, table_name(&letter.source_table));
+        dead_letters::record_before(tx, &[image]).await?;
+        match edits::send(tx, table, &replayed(known), &self.edit, self.options.restore_priority).await? {
+            EditOutcome::Done => {}
+            EditOutcome::Moved => return Ok(moved(item)),
+        }
+        let entry = Entry { actor: &self.actor, text: &self.note };
+        let disposition = Disposition::MARK_PERMANENTLY_FAILED;
+        let given_up =
+            dispositions::decide(tx, Decision::GiveUp, &[(letter, None)], disposition, entry).await?;
+        let Some(left) = given_up.get(&letter.dead_letter_id) else {
+            return Err(Error::bug("the dead letter of an edited message could not be given up"));
+        };
+        let operation = tx.operation_id();
+        compared::check_dead_letters(tx, operation, vec![(ordinal, left.state.clone())]).await?;
+        let others: Vec<Uuid> = choice.others.iter().map(|other| other.letter.dead_letter_id).collect();
+        let instead = vec![letter.dead_letter_id; others.len()];
+        let superseded = replay::supersede(tx, &others, &instead).await?;
+        let rung = ring::work(tx, table, &[known.facts.stream_id]).await?;
+        let mut after = known.after(&superseded);
+        after["status"] = json!(RecoveryStatus::GIVEN_UP.to_string());
+        after["message_id"] = json!(self.edit.message_id);
+        after["supersedes_message_id"] = json!(letter.source_id);
+        after["left"] = left.state.clone();
+        after["changed"] = json!(self.changed);
+        after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
+        let message = format!("message {}: {}; {}", self.edit.message_id, item.effect, rung.phrase());
+        Ok(done(item, message, after))
+    }
+}
+
+/// Objects to messages without a body of their own, and to stored events, of which the service would keep both
+/// versions.
+pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRules) {
+    for item in planned {
+        let Some(known) = &item.facts else { continue };
+        if known.facts.table == Some(WorkTable::Perspective) {
+            let message = "a projection has no body of its own: it applies its event, which is history";
+            item.objections.push(Objection::new("no-body", message));
+        } else if recovery.follows_message && known.facts.table == Some(WorkTable::Inbox) {
+            let message = "only the service itself can put an inbox message back whole, and it takes none with another body";
+            item.objections.push(Objection::new("service-only", message));
+        } else if known.facts.details.body == Body::InEventStore {
+            let message = "its body is in the event store alone, and events are history";
+            item.objections.push(Objection::new("no-body", message));
+        } else if recovery.follows_message && known.facts.details.event.is_some() {
+            let message = "its event is in the event store, and the service would store the edited one beside it: projections would apply both";
+            item.objections.push(Objection::new("event-stored", message));
+        }
+    }
+}

@@ -1,0 +1,15 @@
+//! The rules of `replay`, which puts dead letters back into their work tables.
+
+mod edit;
+mod options;
+mod outlook;
+mod plan;
+mod sagas;
+mod unknown;
+mod verb;
+
+pub use edit::{Editing, object_to_uneditable};
+pub use options::Options;
+pub use outlook::{Outlook, outlooks};
+pub use plan::later_ran;
+pub use verb::{Replaying, replaying};

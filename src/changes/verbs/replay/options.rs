@@ -1,0 +1,89 @@
+//! The options of a replay, which `dlq edit` shares.
+
+use clap::{Args, ValueEnum};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::domain::tables::SourceTable;
+use crate::error::Result;
+use crate::flags::at_least::at_least;
+use crate::flags::recorded::{self, overrides};
+
+/// After this many failures with the same signature in one generation, a replay needs `--again`.
+const MAX_INCARNATIONS: u32 = 2;
+
+overrides! {
+    // Flags that override objections to a replay.
+    #[command(next_help_heading = "Replay")]
+    pub struct Overrides {
+        /// Give up older dead letters of the same message, from which the service could run it again
+        supersede_older = "supersede-older",
+        /// Also dead letters that were given up, and those that somebody holds
+        override_disposition = "override-disposition",
+        /// Also dead letters that may be another service's
+        assume_own = "assume-own",
+        /// Also messages that failed again after an earlier replay, or have run since
+        again = "again",
+        /// Also scheduled messages that must run only once
+        break_at_most_once = "break-at-most-once",
+        /// Also messages that would run without their tenant, or as another kind of message
+        allow_lossy = "allow-lossy",
+        /// Also when later messages of the stream may have run already
+        allow_out_of_order = "allow-out-of-order",
+        /// Also messages of sagas that have ended or are being compensated
+        include_closed_sagas = "include-closed-sagas",
+    }
+}
+
+#[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
+#[command(next_help_heading = "Replay")]
+pub struct Options {
+    /// The filter's `--table`, which picks one dead letter of a message that is dead in several tables.
+    #[arg(skip)]
+    #[serde(skip_deserializing)]
+    pub table: Option<SourceTable>,
+    /// Whether the selection is a filter that does not explicitly ask for dead letters held by a person.
+    #[arg(skip)]
+    #[serde(default)]
+    pub found_unasked: bool,
+    #[command(flatten)]
+    #[serde(skip)]
+    pub overrides: Overrides,
+    /// After so many failures with the same error, a message needs --again
+    #[arg(long, value_name = "N", default_value_t = MAX_INCARNATIONS, value_parser = at_least(1_u32))]
+    pub max_incarnations: u32,
+    /// Put messages at the end of their streams, not back at their places
+    #[arg(long)]
+    #[serde(default)]
+    pub at_tail: bool,
+    /// Keep the priority of the message; otherwise it runs in the background (250)
+    #[arg(long)]
+    #[serde(default)]
+    pub restore_priority: bool,
+    /// Set the count of redeliveries to 0, so that the service does not take it for poison
+    #[arg(long)]
+    #[serde(default)]
+    pub reset_observations: bool,
+}
+
+impl Default for Options {
+    fn default() -> Self {
+        Self {
+            table: None,
+            found_unasked: false,
+            overrides: Overrides::default(),
+            max_incarnations: MAX_INCARNATIONS,
+            at_tail: false,
+            restore_priority: false,
+            reset_observations: false,
+        }
+    }
+}
+
+impl Options {
+    /// Reads the options of a recorded plan. Fails on one that this version does not know.
+    pub fn recorded(parameters: &Value) -> Result<Self> {
+        let table = parameters["table"].as_str().and_then(|name| SourceTable::from_str(name, true).ok());
+        Ok(Self { table, overrides: Overrides::recorded(parameters), ..recorded::options(parameters)? })
+    }
+}

@@ -1,0 +1,86 @@
+//! Predicts what a replay would do, for read-only commands. It uses the replay's own plan.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use uuid::Uuid;
+
+use super::options::Options;
+use super::verb::Replaying;
+use crate::changes::Verb;
+use crate::domain::change::Planned;
+use crate::error::{ExitStatus, Result};
+use crate::settings::Settings;
+use crate::store::{ReadTx, Store};
+
+/// The timeout of each statement. It is short, because read-only commands must answer at once.
+const LIMIT: Duration = Duration::from_secs(2);
+
+/// What a replay without further flags would do with a dead letter.
+#[derive(Clone, Debug)]
+pub struct Outlook {
+    pub goes_back: bool,
+    /// The effect, or the reason for the refusal, without a full stop.
+    pub why: String,
+}
+
+impl Outlook {
+    fn of<F>(item: &Planned<F>) -> Self {
+        // Each is judged as if it were replayed alone.
+        let mut decisive = item.decisive(&[]);
+        decisive.retain(|objection| objection.code != "twice");
+        if decisive.is_empty() {
+            return Self { goes_back: true, why: item.effect.clone() };
+        }
+        let why: Vec<&str> = decisive.iter().map(|objection| objection.message.as_str()).collect();
+        let flags: BTreeSet<&str> = decisive.iter().filter_map(|objection| objection.flag).collect();
+        let unless = match flags.len() {
+            0 => String::new(),
+            1 => format!("; {} replays it all the same", Vec::from_iter(flags).concat()),
+            _ => format!("; {} together replay it all the same", Vec::from_iter(flags).join(" ")),
+        };
+        Self { goes_back: false, why: format!("{}{unless}", why.join("; ")) }
+    }
+
+    /// As a sentence without a full stop.
+    pub fn sentence(&self) -> String {
+        if self.goes_back {
+            format!("a replay is possible: it {}", self.why)
+        } else {
+            format!("a replay is refused: {}", self.why)
+        }
+    }
+}
+
+/// Predicts the replay of each dead letter in its service.
+///
+/// A dead letter is left out if the role lacks privileges, the schema is too old, or the check times out.
+pub async fn outlooks(
+    store: &mut Store,
+    settings: &Settings,
+    letters: &[(String, Uuid)],
+) -> Result<BTreeMap<Uuid, Outlook>> {
+    let mut services: BTreeMap<&str, Vec<Uuid>> = BTreeMap::new();
+    for (service, letter) in letters {
+        services.entry(service).or_default().push(*letter);
+    }
+    let mut outlooks = BTreeMap::new();
+    for (service, letters) in services {
+        let judge = async |tx: &mut ReadTx<'_>| {
+            tx.limit(LIMIT).await?;
+            Replaying::new(Options::default(), settings)?.plan(tx, &letters).await
+        };
+        match store.read_of(service, judge).await {
+            Ok(planned) => {
+                outlooks.extend(planned.iter().map(|item| (item.named, Outlook::of(item))));
+            }
+            Err(error) if is_no_answer(error.status()) => {}
+            Err(error) => return Err(error),
+        }
+    }
+    Ok(outlooks)
+}
+
+fn is_no_answer(status: ExitStatus) -> bool {
+    matches!(status, ExitStatus::Forbidden | ExitStatus::Schema | ExitStatus::Config | ExitStatus::Timeout)
+}

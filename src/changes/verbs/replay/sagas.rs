@@ -1,0 +1,42 @@
+//! Looks up the sagas of the messages to replay.
+
+use std::collections::BTreeMap;
+
+use uuid::Uuid;
+
+use super::options::Options;
+use super::plan::stream_of;
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::replay::choice::replay_table;
+use crate::domain::saga::Definition;
+use crate::domain::saga::closed::MessageSaga;
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::settings::Settings;
+use crate::store::ReadTx;
+use crate::store::record::closed_sagas;
+
+/// Returns the saga definitions to check against. An unreadable configuration is an error, unless closed sagas are
+/// included.
+pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&'s [Definition]> {
+    if options.overrides.include_closed_sagas {
+        return Ok(&settings.sagas.shown().value);
+    }
+    Ok(&settings.sagas.known("which sagas are closed, whose messages must not run again")?.value)
+}
+
+/// Finds the sagas of the messages, by dead letter.
+///
+/// Projections are exempt, because they only follow what happened and must catch up. An unreadable saga is an error,
+/// unless closed sagas are included; then it is reported as unknown.
+pub(super) async fn of(
+    tx: &mut ReadTx<'_>,
+    (sagas, options): (&[Definition], &Options),
+    letters: impl Iterator<Item = &DeadLetter>,
+) -> Result<BTreeMap<Uuid, Vec<MessageSaga>>> {
+    let letters = letters.filter(|letter| replay_table(letter) != Some(WorkTable::Perspective));
+    let letters: BTreeMap<Uuid, Option<Uuid>> =
+        letters.map(|letter| (letter.dead_letter_id, stream_of(letter))).collect();
+    let letters: Vec<(Uuid, Option<Uuid>)> = letters.into_iter().collect();
+    closed_sagas::of_letters(tx, sagas, &letters, options.overrides.include_closed_sagas).await
+}

@@ -1,0 +1,98 @@
+//! The rules of `dlq restore`.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
+use crate::error::{Error, Result};
+use crate::store::record::retention::{self, Pruned};
+use crate::store::service::writes::purges::{self, Purged};
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan.
+pub fn restoring(parameters: &Value) -> Result<impl Verb + use<>> {
+    let purge = parameters["purge"].as_str().and_then(|text| text.parse().ok());
+    purge.map(|purge| Restoring { purge }).ok_or_else(|| Error::bug("the plan names no purge"))
+}
+
+pub struct Restoring {
+    pub purge: Uuid,
+}
+
+impl Verb for Restoring {
+    type Facts = Purged;
+
+    fn action(&self) -> Action {
+        Action::Restore
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        Vec::new()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({"purge": self.purge})
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Purged>>> {
+        let mut purged = purges::purged(tx, self.purge, ids).await?;
+        let pruned = retention::pruned(tx, self.purge).await?;
+        let unknown =
+            |id| Planned::unknown(id, format!("the operation {} deleted no such dead letter", self.purge));
+        Ok(ids
+            .iter()
+            .map(|&id| purged.remove(&id).map_or_else(|| unknown(id), |purged| plan(purged, pruned)))
+            .collect())
+    }
+
+    /// There is no row to lock yet. If two sessions insert the same one, only one succeeds.
+    async fn lock(&self, _: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        Ok(Locks::without_lookup(ids.iter().copied().collect()))
+    }
+
+    async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Purged>)]) -> Result<Vec<Outcome>> {
+        let purged: Vec<&Purged> = items.iter().filter_map(|(_, item)| item.facts.as_ref()).collect();
+        let restored = purges::restore(tx, self.purge, &purged).await?;
+        let outcome = |item: &Planned<Purged>| {
+            if restored.contains(&item.named) {
+                done(item, item.effect.clone(), json!({"status": "restored", "purge": self.purge}))
+            } else {
+                moved(item)
+            }
+        };
+        Ok(items.iter().map(|(_, item)| outcome(item)).collect())
+    }
+}
+
+fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
+    let (mut objections, mut warnings) = (Vec::new(), Vec::new());
+    if purged.there {
+        objections.push(Objection::new("present", "the service has a dead letter with this id"));
+    }
+    if !purged.kept {
+        let when = pruned.map(|pruned| format!(": it was {pruned}")).unwrap_or_default();
+        objections.push(Objection::new("pruned", format!("the record no longer has its row{when}")));
+    }
+    if !purged.fields.is_empty() {
+        let fields = purged.fields.join(", ");
+        let message = format!("the table has lost columns that the record has: {fields}");
+        objections.push(Objection::new("columns", message));
+    }
+    if purged.recovered {
+        warnings.push("it was recovered: the service deletes it again after a while".to_owned());
+    }
+    Planned {
+        named: purged.dead_letter_id,
+        target: Some(Target {
+            source_table: purged.source_table.clone(),
+            message_id: purged.message_id,
+            dead_letter_id: Some(purged.dead_letter_id),
+            stream_id: purged.stream_id,
+        }),
+        objections,
+        warnings,
+        effect: "restored as it was".to_owned(),
+        facts: Some(purged),
+    }
+}

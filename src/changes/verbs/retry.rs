@@ -1,0 +1,132 @@
+//! The rules of `retry`.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::changes::work;
+use crate::changes::work::cap::CapFlags;
+use crate::changes::work::line::Lines;
+use crate::changes::work::retention::{self, Renewals, RetentionFlag};
+use crate::changes::{Locks, OnLocked, Subject, Verb};
+use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::tables::WorkTable;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::flags::moment::Moment;
+use crate::flags::recorded;
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan. Fails if the recorded time is invalid or has passed.
+pub fn retrying(parameters: &Value) -> Result<impl Verb + use<>> {
+    let at = parameters["at"].as_str().map(str::to_owned);
+    let at = Moment::new("--at of the plan", at, work::PLAN_ANEW)?;
+    Ok(Retrying::new(
+        at,
+        recorded::options(parameters)?,
+        RetentionFlag::recorded(parameters),
+        work::Guards::recorded(parameters),
+    ))
+}
+
+pub struct Retrying {
+    at: Moment,
+    retention: RetentionFlag,
+    renewals: Renewals,
+    cap: CapFlags,
+    guards: work::Guards,
+    lines: Lines,
+}
+
+impl Retrying {
+    pub fn new(at: Moment, cap: CapFlags, retention: RetentionFlag, guards: work::Guards) -> Self {
+        Self { at, cap, retention, guards, renewals: Renewals::default(), lines: Lines::default() }
+    }
+}
+
+impl Verb for Retrying {
+    type Facts = WorkRow;
+
+    fn action(&self) -> Action {
+        Action::Retry
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        self.guards.only(table);
+        self.lines.forget();
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        let mut given = self.guards.given();
+        given.extend(self.retention.given());
+        given.extend(self.cap.given());
+        given
+    }
+
+    fn parameters(&self) -> Value {
+        let mut parameters = json!(self.cap);
+        parameters["at"] = self.at.recorded();
+        parameters["table"] = json!(self.guards.table());
+        parameters
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+        let now = tx.now();
+        let at = self.at.fix(now)?;
+        let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
+        self.lines.look(tx, &planned).await?;
+        let retention = retention::of(tx, &planned).await?;
+        for item in &mut planned {
+            let Some(row) = item.facts.as_ref() else { continue };
+            item.effect = match at {
+                Some(time) => format!("can run from {}", time.rfc3339()),
+                None => "can run now".to_owned(),
+            };
+            if row.state_missing {
+                item.effect.push_str("; gets the row in wh_inbox_state that it lacked");
+            }
+            self.lines.expect(row, at.is_none());
+            item.objections.extend(work::at_most_once(row));
+            item.objections.extend(work::coalescing(row));
+            if at.is_some() {
+                item.warnings.extend(self.lines.freezes(row));
+            }
+            item.warnings.extend(work::hard_to_claim(row, tx.capabilities()));
+            self.renewals.check(item, at, (retention, now), self.guards.table());
+            self.cap.check(item);
+        }
+        work::tell_parked(tx, &mut planned).await?;
+        Ok(planned)
+    }
+
+    fn together(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
+        if self.at.at().is_none() {
+            self.lines.warn_of_blockers(planned, given);
+        }
+    }
+
+    async fn subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[Planned<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, Subject>> {
+        Ok(work::subjects(planned))
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        // Reject a time in the past before waiting for a lock.
+        self.at.fix(tx.now())?;
+        let found = work::locate(tx, ids, &self.guards).await?;
+        work::lock(tx, found, &self.lines).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<WorkRow>)],
+    ) -> Result<Vec<Outcome>> {
+        // Without `--at` the schedule is cleared, so the row is due even for a worker whose clock is behind.
+        work::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, |_| self.at.at()).await
+    }
+}

@@ -1,0 +1,111 @@
+//! The rules of `dlq retry-by-service`.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::disposition::{self, Author, DispositionGuard};
+use super::handover::{self, Handover};
+use crate::changes::work;
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::recovery_policy::policy;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::flags::moment::Moment;
+use crate::settings::Settings;
+use crate::store::record::bulk::Members;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::instances;
+use crate::store::service::ring::{self, Rung};
+use crate::store::service::writes::dispositions::Decision;
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan. Fails if the recorded time is invalid.
+pub fn retrying(parameters: &Value, author: Author, settings: &Settings) -> Result<impl Verb + use<>> {
+    let at = parameters["at"].as_str().map(str::to_owned);
+    Ok(Retrying {
+        at: Moment::new("--at of the plan", at, work::PLAN_ANEW)?,
+        guard: DispositionGuard::recorded(parameters),
+        handover: Handover::recorded(parameters, settings),
+        author,
+    })
+}
+
+pub struct Retrying {
+    pub at: Moment,
+    pub guard: DispositionGuard,
+    pub handover: Handover,
+    pub author: Author,
+}
+
+impl Verb for Retrying {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::RetryByService
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        [self.guard.given(), self.handover.given()].concat()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({"at": self.at.recorded()})
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        disposition::messages(selected, false)
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let at = self.at.fix(tx.now())?;
+        let mut planned = disposition::find(tx, ids, false).await?;
+        let live = instances::live(tx).await?.len();
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            item.objections.extend(disposition::given_up(letter));
+            item.objections.extend(handover::never_tried(tx.capabilities().recovery(), letter));
+            let reason = letter.failure_reason;
+            item.effect = match at {
+                None if policy(reason).max_attempts == 0 => {
+                    format!(
+                        "due now, but the service gives it up again: it never recovers a message that died of {reason}"
+                    )
+                }
+                Some(at) => format!("the service recovers it at its first scan after {}", at.rfc3339()),
+                None if live == 0 => {
+                    "due now, but no instance of the service is alive: it waits until one starts".to_owned()
+                }
+                None => format!("due now; {}", Rung::Everyone(live).phrase()),
+            };
+            if letter.recovery_status == RecoveryStatus::RECOVERING {
+                item.warnings.push("the service began to recover it before and did not finish".to_owned());
+            }
+        }
+        self.handover.check(tx, &mut planned).await?;
+        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, true);
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        // Reject a time in the past before waiting for a lock.
+        self.at.fix(tx.now())?;
+        disposition::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        let (decision, disposition) = (Decision::Recover, Disposition::RETRY_NOW);
+        let outcomes =
+            disposition::decide(tx, items, decision, disposition, &self.author, |_| self.at.at()).await?;
+        // An UPDATE wakes nobody (facts §5). With `--at` nothing is due yet, so no wake-up is needed.
+        if self.at.at().is_none() {
+            ring::everyone(tx, ring::DEAD_LETTER).await?;
+        }
+        Ok(outcomes)
+    }
+}

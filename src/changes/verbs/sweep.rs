@@ -1,0 +1,95 @@
+//! The rules of `dlq sweep`.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::disposition::{self, Author, dead_letter_id};
+use super::handover::{self, Handover};
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::error::Result;
+use crate::settings::Settings;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::ring;
+use crate::store::service::writes::dispositions;
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan.
+pub fn sweeping(parameters: &Value, author: Author, settings: &Settings) -> impl Verb + use<> {
+    let generation = parameters["generation"].as_str().unwrap_or_default().to_owned();
+    Sweeping { generation, handover: Handover::recorded(parameters, settings), author }
+}
+
+pub struct Sweeping {
+    pub generation: String,
+    pub handover: Handover,
+    pub author: Author,
+}
+
+impl Verb for Sweeping {
+    type Facts = ResolvedLetter;
+
+    fn action(&self) -> Action {
+        Action::Sweep
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        self.handover.given()
+    }
+
+    fn parameters(&self) -> Value {
+        json!({"generation": self.generation})
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
+        let mut planned = disposition::find(tx, ids, false).await?;
+        let letters: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
+        let swept = dispositions::sweepable(tx, &letters, &self.generation).await?;
+        for item in &mut planned {
+            let Some(found) = &item.facts else { continue };
+            let letter = &found.letter;
+            if item.objections.is_empty() && !swept.contains(&letter.dead_letter_id) {
+                item.objections.push(self.left_alone(letter));
+            } else if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
+                // The sweep would make it pending, but the service would still skip it (facts §6.8).
+                item.objections.push(Objection::new("given-up", "an operator gave it up"));
+            }
+            item.effect = "due now: the service recovers it by itself".to_owned();
+        }
+        self.handover.check(tx, &mut planned).await?;
+        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        disposition::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<ResolvedLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        let outcomes = disposition::sweep(tx, items, &self.generation, &self.author).await?;
+        // An UPDATE wakes nobody (facts §5).
+        ring::everyone(tx, ring::DEAD_LETTER).await?;
+        Ok(outcomes)
+    }
+}
+
+impl Sweeping {
+    /// Why the service's sweep would not take a dead letter.
+    fn left_alone(&self, letter: &DeadLetter) -> Objection {
+        if letter.recovery_status == RecoveryStatus::GIVEN_UP {
+            return Objection::new("given-up", "it is given up, and a sweep leaves such dead letters alone");
+        }
+        if letter.disposition == Disposition::HOLD_INDEFINITELY
+            || letter.recovery_status == RecoveryStatus::HELD
+        {
+            return Objection::new("held", "it is held, and a sweep leaves such dead letters alone");
+        }
+        Objection::new("swept", format!("it was swept for the generation {} before", self.generation))
+    }
+}

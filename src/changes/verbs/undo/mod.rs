@@ -1,0 +1,190 @@
+//! The rules of `undo`, which takes an operation back item by item.
+//!
+//! The record of an item has the old row in `before`, and everything that the change altered in `after`. An item
+//! is refused if its row no longer matches `after`. Add each new verb to `UndoMethod::of`.
+
+mod plan;
+mod verb;
+
+use serde_json::Value;
+use uuid::Uuid;
+
+pub use self::verb::Undoing;
+use crate::changes::Verb;
+use crate::changes::work::cap;
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::Action;
+use crate::domain::printed::command;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::recorded::was_given;
+use crate::store::record::bulk::Operation;
+use crate::store::record::undo::undone_by;
+
+pub fn items(count: u64) -> String {
+    if count == 1 { "1 item".to_owned() } else { format!("{count} items") }
+}
+
+/// Checks that the operation has ended and can be undone, and returns the method.
+pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
+    if found.is_open() {
+        return Err(Error::new(
+            ExitStatus::Conflict,
+            format!(
+                "the {} has not ended yet: {} of {} are left to do",
+                found.action,
+                found.pending,
+                items(found.tally().matched())
+            ),
+        )
+        .hint(format!("{} goes on with it where it was interrupted", command!("operation resume {id}")))
+        .hint(format!(
+            "or end it with {}, and take back what it did with {}",
+            command!("operation cancel {id}"),
+            command!("undo {id}")
+        )));
+    }
+    let action = found.action().ok_or_else(|| {
+        Error::new(ExitStatus::Schema, format!("this program cannot take back '{}'", found.action))
+            .hint("use the version of the program that did it")
+    })?;
+    let method = UndoMethod::of(action).ok_or_else(|| cannot_undo(action, id, &found.parameters))?;
+    Ok((method, action))
+}
+
+/// Rebuilds the verb from a recorded plan. Fails if this version does not know the action to undo.
+pub fn undoing(parameters: &Value) -> Result<impl Verb + use<>> {
+    let unknown = || Error::schema("this program does not know what the plan is to take back");
+    let operation = undone_by(parameters).ok_or_else(unknown)?;
+    let named = |action: &Action| parameters["undoes"] == action.name();
+    let action = Action::ALL.iter().copied().find(named).ok_or_else(unknown)?;
+    let cap = parameters["max_attempts"].as_i64().and_then(|cap| i32::try_from(cap).ok());
+    Ok(Undoing::new(Options {
+        operation,
+        action,
+        method: UndoMethod::of(action).ok_or_else(unknown)?,
+        reset_attempts: was_given(parameters, cap::RESET),
+        max_attempts: cap.unwrap_or(DEFAULT_MAX_ATTEMPTS),
+    }))
+}
+
+/// Explains why an action has no undo, and what to do instead.
+fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
+    let (why, instead) = match action {
+        Action::Purge => (
+            "what it deleted has a way back of its own",
+            format!("{} brings it back from the record", command!("dlq restore {id}")),
+        ),
+        Action::Restore => (
+            "it brought back what is finished, which a purge deletes",
+            format!("delete it again with {}", command!("dlq purge --older-than ..")),
+        ),
+        Action::Undo => (
+            "what it took back is done again by the command that did it first",
+            undone_by(parameters).map_or_else(
+                || format!("{} shows what was done", command!("audit list")),
+                |first| {
+                    let show = command!("audit show {first}");
+                    format!("{show} tells what was done first: run that command again")
+                },
+            ),
+        ),
+        Action::Compensate | Action::Complete | Action::Reconcile => (
+            "what it did is the service's own, and nothing here knows how that is taken back",
+            format!("{} tells what was done", command!("audit show {id}")),
+        ),
+        Action::Policy => (
+            "a rule holds until it is set anew",
+            format!(
+                "{} lists the rules, and {} changes them",
+                command!("policy show"),
+                command!("policy set replay --over 1000")
+            ),
+        ),
+        Action::Look => {
+            ("it changed nothing", format!("{} tells which messages were seen", command!("audit show {id}")))
+        }
+        Action::Prune => (
+            "the images are gone; the record of what was done to which message is not",
+            format!("{} tells what was done, by whom and why", command!("audit list")),
+        ),
+        _ => (
+            "schema whizbang_operator holds the record of all changes, this one too, and is only built on",
+            "restore a backup of the database where it has to go".to_owned(),
+        ),
+    };
+    let name = action.name();
+    Error::new(ExitStatus::Conflict, format!("'{name}' cannot be taken back: {why}")).hint(instead)
+}
+
+/// How an action is undone.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum UndoMethod {
+    /// Restore the old values of work rows that were changed in place.
+    Row,
+    /// Put promoted rows back into their work table.
+    PutBack,
+    /// Remove replayed rows from their work table.
+    TakeOut,
+    /// Remove the messages that an edit created, and restore the dead letters that they superseded.
+    Unsend,
+    /// Restore the old values of dead letters that were changed in place.
+    Letter,
+    /// Remove imported dead letters.
+    Remove,
+}
+
+impl UndoMethod {
+    fn of(action: Action) -> Option<Self> {
+        match action {
+            Action::Park | Action::Unpark | Action::Retry | Action::Release => Some(Self::Row),
+            Action::Promote => Some(Self::PutBack),
+            Action::Replay => Some(Self::TakeOut),
+            Action::Edit => Some(Self::Unsend),
+            Action::Hold
+            | Action::Unhold
+            | Action::GiveUp
+            | Action::RetryByService
+            | Action::Note
+            | Action::Sweep
+            | Action::ReleaseCohort => Some(Self::Letter),
+            Action::Import => Some(Self::Remove),
+            Action::Purge
+            | Action::Restore
+            | Action::Resolve
+            | Action::Compensate
+            | Action::Complete
+            | Action::Reconcile
+            | Action::Undo
+            | Action::Runbook
+            | Action::Acknowledge
+            | Action::Policy
+            | Action::Look
+            | Action::Prune
+            | Action::Migrate => None,
+        }
+    }
+
+    /// Whether items are identified by message id, because they are or were work rows.
+    pub fn by_message(self) -> bool {
+        matches!(self, Self::Row | Self::PutBack)
+    }
+
+    /// Whether the undo changes, removes or inserts a work row.
+    fn has_row(self) -> bool {
+        !matches!(self, Self::Letter | Self::Remove)
+    }
+
+    /// Whether the undo removes a work row that the change inserted.
+    fn takes_out(self) -> bool {
+        matches!(self, Self::TakeOut | Self::Unsend)
+    }
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Options {
+    pub operation: Uuid,
+    pub action: Action,
+    pub method: UndoMethod,
+    pub reset_attempts: bool,
+    pub max_attempts: i32,
+}

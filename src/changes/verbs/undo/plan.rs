@@ -1,0 +1,366 @@
+//! Plans an undo: the effect on each item, and the objections to it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use uuid::Uuid;
+
+use super::{Options, UndoMethod};
+use crate::changes::verbs::replay::later_ran;
+use crate::changes::verbs::{disposition, handover};
+use crate::changes::work;
+use crate::changes::work::{cap, retention};
+use crate::domain::change::{Action, Objection, Planned, Target};
+use crate::domain::replay::order::LaterRan;
+use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::record::retention as retained;
+use crate::store::record::undo::{self, DoneItem};
+use crate::store::service::service_settings;
+use crate::store::service::writes::compared::{self, ByOrdinal, RowDifference};
+
+/// A recorded item, with the current state of its rows.
+#[derive(Clone, Debug)]
+pub struct Item {
+    pub done: DoneItem,
+    pub table: WorkTable,
+    /// Whether the work row is in `table` now.
+    pub row_here: bool,
+    /// Whether the dead letter still exists.
+    pub letter_here: bool,
+    /// Whether the service recovers the dead letter by itself afterwards.
+    pub due: bool,
+    /// created_at or received_at of a row that is put back.
+    pub placed_at: Option<Instant>,
+}
+
+/// Reads the recorded items, and compares their rows with what the operation left.
+pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result<Vec<Planned<Item>>> {
+    let by_message = options.method.by_message();
+    let mut named: BTreeMap<Uuid, Vec<DoneItem>> = BTreeMap::new();
+    for done in undo::done(tx, options.operation, ids, by_message).await? {
+        let id = if by_message { Some(done.message_id) } else { done.dead_letter_id };
+        if let Some(id) = id {
+            named.entry(id).or_default().push(done);
+        }
+    }
+    // A message can be in two tables, and then has two items. Each repetition of its id takes the next one.
+    let mut chosen = Vec::with_capacity(ids.len());
+    for id in ids {
+        let items = named.get_mut(id).filter(|items| !items.is_empty());
+        chosen.push(items.map(|items| {
+            let next = items.iter().position(|item| !item.undone).unwrap_or(0);
+            if items.len() > 1 { items.remove(next) } else { items[next].clone() }
+        }));
+    }
+    let drift = Drift::read(tx, chosen.iter().flatten(), options).await?;
+    let pruned = retained::pruned(tx, options.operation).await?;
+    let planned = ids.iter().zip(chosen).map(|(&id, done)| {
+        let unknown = || Planned::unknown(id, "the operation did nothing to it");
+        let Some(done) = done else { return unknown() };
+        if !done.has_image && options.method != UndoMethod::Remove && pruned.is_none() {
+            return unknown();
+        }
+        let Some(table) = done.work_table else { return unknown() };
+        let mut item = drift.judge(id, done, table, options);
+        if let Some(pruned) = pruned.filter(|_| item.facts.as_ref().is_some_and(|item| !item.done.has_image))
+        {
+            let message = format!("its row before and after was {pruned}");
+            item.objections = vec![Objection::new("pruned", message)];
+        }
+        item
+    });
+    Ok(planned.collect())
+}
+
+pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result<Vec<Planned<Item>>> {
+    let mut planned = find(tx, ids, options).await?;
+    let retention = service_settings::stuck_inbox_retention(tx).await?;
+    let young = tx.now().saturating_sub(retention / 2);
+    for item in &mut planned {
+        if item.objections.iter().any(|objection| objection.code == "pruned") {
+            continue;
+        }
+        if let Some((row, table)) =
+            item.facts.as_ref().and_then(|item| Some((item.done.row.clone()?, item.table)))
+        {
+            if options.method == UndoMethod::PutBack {
+                // Renew the time of an old row, as a replay does, or the service would delete it at once (facts §6.11).
+                let old = table == WorkTable::Inbox && row.created_at < young;
+                let placed_at = if old { tx.now() } else { row.created_at };
+                if let Some(facts) = &mut item.facts {
+                    facts.placed_at = Some(placed_at);
+                }
+                warn_of_fate(item, WorkRow { created_at: placed_at, ..row }, options, retention, tx.now());
+            } else {
+                warn_of_fate(item, row, options, retention, tx.now());
+            }
+        }
+    }
+    check_other_incarnations(tx, &mut planned, options).await?;
+    if options.method == UndoMethod::PutBack {
+        warn_of_order(tx, &mut planned).await?;
+    }
+    if options.method.takes_out() {
+        warn_of_what_stays(tx, &mut planned, options.operation).await?;
+    }
+    Ok(planned)
+}
+
+/// Warns if a message would run after later ones of its stream.
+async fn warn_of_order(tx: &mut ReadTx<'_>, planned: &mut [Planned<Item>]) -> Result<()> {
+    let letter = |item: &Planned<Item>| {
+        let facts = item.facts.as_ref()?;
+        facts.done.dead_letter_id.filter(|_| facts.letter_here && item.objections.is_empty())
+    };
+    let letters: Vec<Uuid> = planned.iter().filter_map(letter).collect();
+    if letters.is_empty() {
+        return Ok(());
+    }
+    let ran = later_ran(tx, &letters).await?;
+    for item in planned {
+        match letter(item).and_then(|letter| ran.get(&letter)) {
+            Some((LaterRan::Yes, evidence)) => {
+                item.warnings.push(format!("later messages of its stream ran already: {evidence}"));
+            }
+            Some((LaterRan::Unknown, evidence)) => item
+                .warnings
+                .push(format!("whether later messages of its stream ran already is unknown: {evidence}")),
+            _ => {}
+        }
+    }
+    Ok(())
+}
+
+/// Warns about side effects of the service's recovery that an undo cannot reverse.
+async fn warn_of_what_stays(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<Item>],
+    operation: Uuid,
+) -> Result<()> {
+    let of = |table: WorkTable| -> Vec<i32> {
+        let items = planned.iter().filter_map(|item| item.facts.as_ref());
+        items.filter(|item| item.table == table && item.row_here).map(|item| item.done.ordinal).collect()
+    };
+    let (outbox, projections) = (of(WorkTable::Outbox), of(WorkTable::Perspective));
+    let added = undo::events_added(tx, operation, &outbox).await?;
+    let rewinds = undo::rewinds(tx, operation, &projections).await?;
+    for item in planned {
+        if item.facts.as_ref().is_some_and(|item| rewinds.contains(&item.done.ordinal)) {
+            item.warnings.push("its projection rewinds to its event all the same".to_owned());
+        }
+        if item.facts.as_ref().is_some_and(|item| added.contains(&item.done.ordinal)) {
+            item.warnings.push(
+                "its event stays in the event store: the service added it when the message came back"
+                    .to_owned(),
+            );
+        }
+    }
+    Ok(())
+}
+
+/// How the rows differ from what the operation left.
+struct Drift {
+    rows: ByOrdinal<RowDifference>,
+    letters: ByOrdinal<RowDifference>,
+}
+
+impl Drift {
+    async fn read(
+        tx: &mut ReadTx<'_>,
+        items: impl Iterator<Item = &DoneItem> + Clone,
+        options: Options,
+    ) -> Result<Self> {
+        let mut drift = Self { rows: BTreeMap::new(), letters: BTreeMap::new() };
+        if options.method.has_row() {
+            for table in WorkTable::ALL {
+                let of_table = items.clone().filter(|done| done.work_table == Some(table));
+                let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
+                drift.rows.extend(compared::rows(tx, table, options.operation, &ordinals).await?);
+            }
+        }
+        if options.method != UndoMethod::Row {
+            tx.capabilities().require_dead_letters()?;
+            let ordinals: Vec<i32> = items.map(|done| done.ordinal).collect();
+            drift.letters = compared::dead_letters(tx, options.operation, &ordinals).await?;
+        }
+        Ok(drift)
+    }
+
+    fn judge(&self, named: Uuid, done: DoneItem, table: WorkTable, options: Options) -> Planned<Item> {
+        let row = self.rows.get(&done.ordinal);
+        let letter = self.letters.get(&done.ordinal);
+        let letter_here = letter.is_some_and(|letter| letter.here);
+        let objection = if done.undone {
+            Some(Objection::new("already-undone", "it was taken back already"))
+        } else {
+            moved_on(&done, table, row, letter, options)
+        };
+        Planned {
+            named,
+            target: Some(Target {
+                source_table: done.source_table.clone(),
+                message_id: done.message_id,
+                dead_letter_id: done.dead_letter_id,
+                stream_id: done.stream_id,
+            }),
+            objections: objection.into_iter().collect(),
+            warnings: Vec::new(),
+            effect: effect(&done, table, letter_here, options),
+            facts: Some(Item {
+                due: letter.is_some_and(|letter| letter.due),
+                done,
+                table,
+                row_here: row.is_some_and(|row| row.here),
+                letter_here,
+                placed_at: None,
+            }),
+        }
+    }
+}
+
+/// Objects if the row or the dead letter is no longer as the operation left it.
+fn moved_on(
+    done: &DoneItem,
+    table: WorkTable,
+    row: Option<&RowDifference>,
+    letter: Option<&RowDifference>,
+    options: Options,
+) -> Option<Objection> {
+    let moved = |what: String| Some(Objection::new("moved-on", what));
+    let differs = |what: &str, changed: &RowDifference| {
+        (!changed.columns.is_empty())
+            .then(|| format!("{what} changed since: other {}", changed.columns.join(", ")))
+    };
+    if !matches!(options.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
+        return Some(Objection::new(
+            "not-recorded",
+            "an older version of this program did it, which did not record how it left the dead letter",
+        ));
+    }
+    if done.handed_over {
+        let as_left = letter.is_some_and(|letter| letter.here && letter.columns.is_empty());
+        return if as_left { None } else { moved("the service has come to it since".to_owned()) };
+    }
+    let table = table.name();
+    match (options.method, row) {
+        (UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend, Some(row)) if !row.here => {
+            return moved(format!("its row is no longer in the {table}"));
+        }
+        (UndoMethod::Row | UndoMethod::TakeOut | UndoMethod::Unsend, Some(row))
+            if !row.columns.is_empty() =>
+        {
+            return moved(differs("its row", row)?);
+        }
+        (UndoMethod::PutBack, Some(row)) if row.here => {
+            return moved(format!("its message is in the {table} again"));
+        }
+        _ => {}
+    }
+    match (options.method, letter) {
+        (UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove, Some(letter)) if !letter.here => {
+            moved("its dead letter is gone".to_owned())
+        }
+        (UndoMethod::Row, _) | (_, None) => None,
+        // If the service has deleted the dead letter since, it is recreated.
+        (UndoMethod::TakeOut | UndoMethod::Unsend, Some(letter)) if !letter.here => None,
+        (_, Some(letter)) => differs("its dead letter", letter).and_then(moved),
+    }
+}
+
+fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options) -> String {
+    let (action, table) = (options.action.name(), table.name());
+    match options.method {
+        UndoMethod::Row => {
+            let schedule = match done.row.as_ref().and_then(|row| row.scheduled_for) {
+                None => "without a schedule".to_owned(),
+                Some(Instant::Infinity) => "parked".to_owned(),
+                Some(time) => format!("scheduled for {}", time.rfc3339()),
+            };
+            format!("{schedule}, as before the {action}")
+        }
+        UndoMethod::PutBack => format!("back in the {table} as it was, its dead letter removed"),
+        UndoMethod::TakeOut if done.handed_over => {
+            "withdrawn from the service, its dead letter as before".to_owned()
+        }
+        UndoMethod::TakeOut | UndoMethod::Unsend if letter_here => {
+            let what = if options.method == UndoMethod::Unsend {
+                format!("message {} ", done.row_id)
+            } else {
+                String::new()
+            };
+            format!("{what}out of the {table} again, its dead letter as before")
+        }
+        UndoMethod::TakeOut | UndoMethod::Unsend => {
+            format!("out of the {table} again, its dead letter, which the service has deleted, made anew")
+        }
+        UndoMethod::Letter => format!("its dead letter as before the {action}"),
+        UndoMethod::Remove => "its dead letter removed again".to_owned(),
+    }
+}
+
+/// Warns about what will happen to a restored row.
+///
+/// These are not objections, because the same would have happened without the change.
+fn warn_of_fate(
+    item: &mut Planned<Item>,
+    row: WorkRow,
+    options: Options,
+    retention: std::time::Duration,
+    now: Instant,
+) {
+    let after = item.facts.as_ref().and_then(|item| item.done.scheduled_after);
+    let due = row.scheduled_for;
+    // The next claim comes no sooner if the row waits at least as long as now, or gets its lease back.
+    let sooner = match options.action {
+        Action::Promote => due != Some(Instant::Infinity) && row.coalesce_group.is_none(),
+        Action::Release => false,
+        _ => due.is_none_or(|due| after.is_some_and(|after| due < after)) && after.is_some(),
+    };
+    let leased = row.instance_id.is_some() && options.method == UndoMethod::Row;
+    if sooner {
+        item.warnings.extend(work::at_most_once(&row).map(|objection| objection.message));
+        if !options.reset_attempts && cap::at_cap(&row, options.max_attempts) {
+            item.warnings.push(cap::fate(&row, options.max_attempts));
+        }
+    }
+    if !leased {
+        item.warnings.extend(retention::fate(&row, due, (retention, now), None));
+    }
+}
+
+/// Objects if the undo would make a message run twice, because it can run from another dead letter or has come back
+/// since.
+async fn check_other_incarnations(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<Item>],
+    options: Options,
+) -> Result<()> {
+    let asked: BTreeSet<&str> = match options.action {
+        Action::Promote => ["ran-since"].into(),
+        Action::Hold | Action::GiveUp | Action::Edit => {
+            ["already-back", "other-incarnation", "ran-since", "at-most-once"].into()
+        }
+        _ => return Ok(()),
+    };
+    let concerned = |item: &Planned<Item>| {
+        let facts = item.facts.as_ref()?;
+        let runs = options.method == UndoMethod::PutBack || facts.due;
+        facts.done.dead_letter_id.filter(|_| runs && facts.letter_here && item.objections.is_empty())
+    };
+    let letters: Vec<Uuid> = planned.iter().filter_map(concerned).collect();
+    if letters.is_empty() {
+        return Ok(());
+    }
+    let mut found = disposition::find(tx, &letters, false).await?;
+    handover::object(tx, &mut found).await?;
+    let mut objections: BTreeMap<Uuid, Vec<Objection>> =
+        found.into_iter().map(|item| (item.named, item.objections)).collect();
+    for item in planned {
+        let found = concerned(item).and_then(|letter| objections.remove(&letter)).unwrap_or_default();
+        item.objections.extend(found.into_iter().filter(|objection| asked.contains(objection.code)));
+    }
+    Ok(())
+}

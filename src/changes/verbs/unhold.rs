@@ -1,0 +1,124 @@
+//! The rules of `dlq unhold`.
+
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::disposition::{self, Author, DispositionGuard};
+use super::handover::{self, Handover};
+use crate::changes::{Locks, OnLocked, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::dead_letter::{DeadLetter, Next};
+use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::status::Disposition;
+use crate::domain::tools::instant::Instant;
+use crate::error::Result;
+use crate::settings::Settings;
+use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::dispositions::{self, Decision};
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan.
+pub fn unholding(parameters: &Value, author: Author, settings: &Settings) -> impl Verb + use<> {
+    let (guard, handover) =
+        (DispositionGuard::recorded(parameters), Handover::recorded(parameters, settings));
+    Unholding { guard, handover, author }
+}
+
+pub struct Unholding {
+    pub guard: DispositionGuard,
+    pub handover: Handover,
+    pub author: Author,
+}
+
+/// A dead letter with its recovery time from before the hold, if that is still in the future.
+pub struct HeldLetter {
+    found: ResolvedLetter,
+    next_at: Option<Instant>,
+}
+
+impl Verb for Unholding {
+    type Facts = HeldLetter;
+
+    fn action(&self) -> Action {
+        Action::Unhold
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        [self.guard.given(), self.handover.given()].concat()
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<HeldLetter>>> {
+        let now = tx.now();
+        let recovery = tx.capabilities().recovery();
+        let planned = disposition::find(tx, ids, false).await?;
+        let letters: Vec<Uuid> =
+            planned.iter().filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id)).collect();
+        let before = dispositions::before_keeping(tx, &letters).await?;
+        let plan = |item: Planned<ResolvedLetter>| {
+            let next_at = |letter: &DeadLetter| {
+                before.get(&letter.dead_letter_id).copied().flatten().filter(|time| *time > now)
+            };
+            let mut item = with_facts(item, |found| HeldLetter { next_at: next_at(&found.letter), found });
+            let Some(HeldLetter { found, next_at }) = &item.facts else { return item };
+            let letter = &found.letter;
+            item.objections.extend(disposition::given_up(letter));
+            let not_held = match letter.next(recovery) {
+                Next::Service(_) => Some("it is not held: the service recovers it by itself"),
+                Next::Interrupted => {
+                    Some("it is not held: the service began to recover it and did not finish")
+                }
+                _ => None,
+            };
+            item.objections.extend(not_held.map(|message| Objection::new("not-held", message)));
+            let ends =
+                matches!(next_step(letter.failure_reason, letter.recovery_attempts), PolicyStep::End { .. });
+            item.effect = match next_at {
+                None if ends => {
+                    "no longer held; the service gives it up at its next scan, for it has no try left"
+                        .to_owned()
+                }
+                None => "due now: the service recovers it at its next scan, within 10 minutes".to_owned(),
+                Some(time) => {
+                    format!("the service recovers it after {}, as before the hold", time.rfc3339())
+                }
+            };
+            item
+        };
+        let mut planned: Vec<_> = planned.into_iter().map(plan).collect();
+        self.handover.check(tx, &mut planned).await?;
+        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);
+        Ok(planned)
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        disposition::lock(tx, ids).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<HeldLetter>)],
+    ) -> Result<Vec<Outcome>> {
+        disposition::decide(tx, items, Decision::Recover, Disposition::NONE, &self.author, |facts| {
+            facts.next_at
+        })
+        .await
+    }
+}
+
+fn with_facts<A, B>(item: Planned<A>, change: impl FnOnce(A) -> B) -> Planned<B> {
+    Planned {
+        named: item.named,
+        target: item.target,
+        objections: item.objections,
+        warnings: item.warnings,
+        effect: item.effect,
+        facts: item.facts.map(change),
+    }
+}
+
+impl AsRef<ResolvedLetter> for HeldLetter {
+    fn as_ref(&self) -> &ResolvedLetter {
+        &self.found
+    }
+}

@@ -1,0 +1,175 @@
+//! The rules of `unpark`.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::changes::work;
+use crate::changes::work::cap::CapFlags;
+use crate::changes::work::line::Lines;
+use crate::changes::work::retention::{self, Renewals, RetentionFlag};
+use crate::changes::{Locks, OnLocked, Subject, Verb};
+use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::flags::recorded;
+use crate::store::service::parks::{self, Park};
+use crate::store::{AuditedTx, ReadTx};
+
+/// Rebuilds the verb from a recorded plan. Fails on an option that this version does not know.
+pub fn unparking(parameters: &Value) -> Result<impl Verb + use<>> {
+    Ok(Unparking::new(
+        recorded::options(parameters)?,
+        RetentionFlag::recorded(parameters),
+        work::Guards::recorded(parameters),
+    ))
+}
+
+pub struct Unparking {
+    lines: Lines,
+    cap: CapFlags,
+    retention: RetentionFlag,
+    renewals: Renewals,
+    guards: work::Guards,
+}
+
+/// The schedule that a parked row returns to.
+struct RestoredSchedule {
+    scheduled_for: Option<Instant>,
+    effect: String,
+}
+
+/// Finds the schedules that parked rows return to. Rows that are not parked are left out.
+async fn schedules_before(
+    tx: &mut ReadTx<'_>,
+    rows: impl Iterator<Item = &WorkRow>,
+) -> Result<BTreeMap<Uuid, RestoredSchedule>> {
+    let rows: Vec<&WorkRow> = rows.filter(|row| row.scheduled_for.is_some()).collect();
+    let ids: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
+    let parks = parks::latest(tx, &ids).await?;
+    let now = tx.now();
+    let back = |row: &WorkRow| {
+        let ours = parks.iter().find(|park| park.holds(row));
+        Some((row.message_id, back(row, ours, now)?))
+    };
+    Ok(rows.into_iter().filter_map(back).collect())
+}
+
+fn back(row: &WorkRow, ours: Option<&Park>, now: Instant) -> Option<RestoredSchedule> {
+    match ours {
+        Some(park) if park.scheduled_before != Some(Instant::Infinity) => {
+            let scheduled_for = park.scheduled_before;
+            let schedule = match scheduled_for {
+                Some(time) if time > now => format!("waits until {} again", time.rfc3339()),
+                _ => "can run now".to_owned(),
+            };
+            Some(RestoredSchedule {
+                scheduled_for,
+                effect: format!("{schedule}, as before {} parked it", park.actor),
+            })
+        }
+        _ if ours.is_some() || row.parked() => {
+            Some(RestoredSchedule { scheduled_for: Some(now), effect: "can run now".to_owned() })
+        }
+        _ => None,
+    }
+}
+
+impl Unparking {
+    pub fn new(cap: CapFlags, retention: RetentionFlag, guards: work::Guards) -> Self {
+        Self { cap, retention, guards, renewals: Renewals::default(), lines: Lines::default() }
+    }
+}
+
+impl Verb for Unparking {
+    type Facts = WorkRow;
+
+    fn action(&self) -> Action {
+        Action::Unpark
+    }
+
+    fn begin(&self, table: Option<WorkTable>) {
+        self.guards.only(table);
+        self.lines.forget();
+    }
+
+    fn given(&self) -> Vec<&'static str> {
+        let mut given = self.guards.given();
+        given.extend(self.cap.given());
+        given.extend(self.retention.given());
+        given
+    }
+
+    fn parameters(&self) -> Value {
+        let mut parameters = json!(self.cap);
+        parameters["table"] = json!(self.guards.table());
+        parameters
+    }
+
+    async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
+        let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
+        self.lines.look(tx, &planned).await?;
+        let back = schedules_before(tx, work::rows(planned.iter())).await?;
+        let retention = retention::of(tx, &planned).await?;
+        let now = tx.now();
+        for item in &mut planned {
+            let Some(row) = item.facts.as_ref() else { continue };
+            item.objections.extend(work::state_missing(row, self.guards.table()));
+            match back.get(&row.message_id) {
+                Some(back) => {
+                    item.effect.clone_from(&back.effect);
+                    self.lines.expect(row, work::is_due(back.scheduled_for, now));
+                }
+                None if row.coalesce_group.is_some() => {
+                    item.objections.push(Objection::new("not-parked", "it is not parked"));
+                }
+                None => item.objections.push(Objection::new(
+                    "not-parked",
+                    format!(
+                        "it is not parked; {} lets a message run now that waits for its next try",
+                        work::instead("retry", row.message_id, self.guards.table())
+                    ),
+                )),
+            }
+            item.objections.extend(work::at_most_once(row));
+            item.objections.extend(work::coalescing(row));
+            item.warnings.extend(work::hard_to_claim(row, tx.capabilities()));
+            let due = back.get(&row.message_id).and_then(|back| back.scheduled_for);
+            self.renewals.check(item, due, (retention, now), self.guards.table());
+            self.cap.check(item);
+        }
+        work::tell_parked(tx, &mut planned).await?;
+        Ok(planned)
+    }
+
+    fn together(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
+        self.lines.warn_of_blockers(planned, given);
+    }
+
+    async fn subjects(
+        &self,
+        _tx: &mut ReadTx<'_>,
+        planned: &[Planned<WorkRow>],
+    ) -> Result<BTreeMap<Uuid, Subject>> {
+        Ok(work::subjects(planned))
+    }
+
+    async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], _: OnLocked) -> Result<Locks> {
+        let found = work::locate(tx, ids, &self.guards).await?;
+        work::lock(tx, found, &self.lines).await
+    }
+
+    async fn apply(
+        &self,
+        tx: &mut AuditedTx<'_>,
+        items: &[(i32, &Planned<WorkRow>)],
+    ) -> Result<Vec<Outcome>> {
+        let rows = items.iter().filter_map(|(_, item)| item.facts.as_ref());
+        let back = schedules_before(tx, rows).await?;
+        let schedule = |row: &WorkRow| back.get(&row.message_id).and_then(|back| back.scheduled_for);
+        work::reschedule(tx, items, self.cap.reset_attempts, &self.renewals, schedule).await
+    }
+}

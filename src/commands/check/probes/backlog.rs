@@ -1,0 +1,27 @@
+//! Rows that wait: to be claimed, for their next try, or for their time.
+
+use super::{Measure, Probe, Reading, ServiceCache};
+use crate::domain::check::Value;
+use crate::domain::work_row::WorkState;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::overview;
+
+pub(in crate::commands::check) const PROBE: Probe = Probe {
+    name: "backlog",
+    measures: &[Measure::count("backlog", "10000", "100000")],
+    prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+    let states = cache.states(tx).await?;
+    let of = |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
+    let (waiting, retrying, scheduled) =
+        (of(WorkState::Waiting), of(WorkState::Retrying), of(WorkState::Scheduled));
+    let message =
+        format!("{waiting} rows wait, {retrying} for their next try and {scheduled} for their time besides");
+    let backlog = waiting + retrying + scheduled;
+    let need = format!("{backlog} messages wait");
+    Ok(Reading::new([Value::count(backlog)], message, "overview").need(need, Some("watch")))
+}

@@ -1,0 +1,38 @@
+//! Dead letters that await a decision.
+
+use super::{Measure, Probe, Reading, ServiceCache, counted};
+use crate::domain::check::Value;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::dead_letter_totals;
+
+pub(in crate::commands::check) const PROBE: Probe = Probe {
+    name: "dead-letters",
+    measures: &[Measure::count("dead-letters", "0", "100")],
+    prefetch: |tx, options| vec![dead_letter_totals::ask(tx, options.new_within, options.deaths_by_hour)],
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+    let mut command = "dlq list --status undecided".to_owned();
+    let mut since = String::new();
+    if let Some(within) = cache.options.new_within {
+        let within = humantime::format_duration(within).to_string().replace(' ', "");
+        command = format!("{command} --newer-than {within}");
+        since = format!(" died within {within}");
+    }
+    let totals = cache.dead_letters(tx).await?;
+    let count = totals.undecided();
+    let letters = counted(count, "undecided dead letter", "undecided dead letters");
+    let reading = Reading::new([Value::count(count)], format!("{letters}{since}"), command);
+    // Dead letters that the service retries by itself need no attention.
+    let (coming_back, _) = totals.coming_back();
+    Ok(match count - coming_back {
+        0 => reading,
+        waiting => {
+            let need =
+                counted(waiting, "dead letter waits for a decision", "dead letters wait for a decision");
+            reading.need(need, Some("dlq groups --status undecided"))
+        }
+    })
+}

@@ -1,0 +1,127 @@
+//! The list of checks. Each is defined in its own file.
+
+mod audit_chain;
+mod backlog;
+mod blocked_streams;
+mod compensation_failed;
+mod dead_letters;
+mod instances;
+mod interrupted_operations;
+mod invariants;
+mod oldest;
+mod parked_overdue;
+mod pending_approvals;
+mod poison;
+mod stuck_sagas;
+
+use std::future::Future;
+use std::pin::Pin;
+
+use super::cache::{CheckOptions, SagaCounts, ServiceCache};
+use crate::domain::check::{Unit, Value};
+use crate::error::Result;
+use crate::store::{Inline, ReadTx};
+
+/// Every check, in the order in which they are run and shown.
+pub(super) const PROBES: &[Probe] = &[
+    dead_letters::PROBE,
+    oldest::PROBE,
+    poison::PROBE,
+    blocked_streams::PROBE,
+    backlog::PROBE,
+    parked_overdue::PROBE,
+    compensation_failed::PROBE,
+    stuck_sagas::PROBE,
+    pending_approvals::PROBE,
+    interrupted_operations::PROBE,
+    invariants::PROBE,
+    instances::PROBE,
+    audit_chain::PROBE,
+];
+
+/// The definition of one check.
+pub(super) struct Probe {
+    pub name: &'static str,
+    /// The numbers it measures, the main one first.
+    pub measures: &'static [Measure],
+    /// The queries it will run, so that those of all checks can be sent together.
+    pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Inline>,
+    /// Returns one value per measure, in the same order.
+    pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> ProbeFuture<'l>,
+}
+
+pub(super) type ProbeFuture<'l> = Pin<Box<dyn Future<Output = Result<Reading>> + 'l>>;
+
+/// A number that a check measures.
+pub(super) struct Measure {
+    /// The label in performance data.
+    pub label: &'static str,
+    pub unit: Unit,
+    /// The default range outside of which the state is WARNING. Empty means never.
+    pub warning: &'static str,
+    /// The same for CRITICAL.
+    pub critical: &'static str,
+}
+
+impl Measure {
+    const fn count(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
+        Self { label, unit: Unit::Count, warning, critical }
+    }
+
+    const fn age(label: &'static str, warning: &'static str, critical: &'static str) -> Self {
+        Self { label, unit: Unit::Age, warning, critical }
+    }
+}
+
+/// The result of a check, before thresholds are applied.
+pub(super) struct Reading {
+    /// Empty if there is nothing to judge, which omits the check from the report.
+    pub values: Vec<Value>,
+    pub message: String,
+    /// A command that shows or fixes the problem, without the program name.
+    pub command: String,
+    /// What needs attention if the state is not OK.
+    pub need: Option<Need>,
+}
+
+/// A short description of what needs attention, and the command to start with.
+#[derive(Clone, Debug)]
+pub struct Need {
+    /// `2 streams are stuck`.
+    pub text: String,
+    /// Without the program's name.
+    pub command: String,
+}
+
+impl Reading {
+    /// The result for a feature that is not in use.
+    fn nothing() -> Self {
+        Self { values: Vec::new(), message: String::new(), command: String::new(), need: None }
+    }
+
+    fn new(values: impl Into<Vec<Value>>, message: String, command: impl Into<String>) -> Self {
+        Self { values: values.into(), message, command: command.into(), need: None }
+    }
+
+    /// Sets what needs attention. `command` defaults to the check's own.
+    fn need(self, text: impl Into<String>, command: Option<&str>) -> Self {
+        let command = command.unwrap_or(&self.command).to_owned();
+        Self { need: Some(Need { text: text.into(), command }), ..self }
+    }
+}
+
+/// `1 row`, `2 rows`.
+fn counted(count: i64, one: &str, many: &str) -> String {
+    if count == 1 { format!("1 {one}") } else { format!("{count} {many}") }
+}
+
+/// Reports a count of sagas, as a lower bound if some could not be read.
+fn of_sagas(sagas: &SagaCounts, count: i64, message: String, command: String) -> Reading {
+    match sagas.unread.first() {
+        _ if sagas.kinds == 0 => {
+            Reading::new([Value::count(0)], "no saga is configured".to_owned(), "config show")
+        }
+        Some(why) => Reading::new([Value::at_least(count)], format!("at least {message} ({why})"), command),
+        None => Reading::new([Value::count(count)], message, command),
+    }
+}

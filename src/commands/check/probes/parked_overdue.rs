@@ -1,0 +1,29 @@
+//! Rows that we parked, whose time has passed, and that are still unclaimed.
+
+use super::{Measure, Probe, Reading, ServiceCache, counted};
+use crate::domain::check::Value;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::record::checks;
+
+pub(in crate::commands::check) const PROBE: Probe = Probe {
+    name: "parked-overdue",
+    measures: &[Measure::count("parked-overdue", "0", "100")],
+    prefetch: |tx, _| vec![checks::ask_parked_overdue(tx)],
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
+    let now = tx.now();
+    let found = checks::parked_overdue(tx).await?;
+    let mut message = counted(found.rows, "parked row is past its time", "parked rows are past their time");
+    let command = match (found.until, found.first) {
+        (Some(until), Some(first)) => {
+            message = format!("{message}, the first since {}", until.relative_to(now));
+            format!("stream blocked {first}")
+        }
+        _ => "backlog".to_owned(),
+    };
+    let need = counted(found.rows, "parked message is past its time", "parked messages are past their time");
+    Ok(Reading::new([Value::count(found.rows)], message, command).need(need, None))
+}

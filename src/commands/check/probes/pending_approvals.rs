@@ -1,0 +1,39 @@
+//! Operations that await approval, and those that recently bypassed it.
+
+use super::{Measure, Probe, Reading, ServiceCache, counted};
+use crate::domain::check::Value;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::record::checks;
+
+pub(in crate::commands::check) const PROBE: Probe = Probe {
+    name: "pending-approvals",
+    measures: &[Measure::count("pending-approvals", "0", ""), Measure::count("broken-glass", "0", "")],
+    prefetch: |tx, _| vec![checks::ask_approvals(tx)],
+    run: |tx, cache| Box::pin(run(tx, cache)),
+};
+
+async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
+    let now = tx.now();
+    let found = checks::approvals(tx).await?;
+    let mut message =
+        counted(found.waiting, "operation waits for an approval", "operations wait for an approval");
+    if let Some(since) = found.since {
+        message = format!("{message}, the first planned {}", since.relative_to(now));
+    }
+    if let Some(actor) = &found.broken_by {
+        let broken = counted(found.broken, "operation went on without", "operations went on without");
+        message = format!("{message}; {broken} within a day, the last by {actor}");
+    }
+    let command = match (found.first_waiting, found.last_broken) {
+        (Some(waiting), _) => format!("operation show {waiting}"),
+        (None, Some(broken)) => format!("audit show {broken}"),
+        (None, None) => "operation list".to_owned(),
+    };
+    let need = match (found.waiting, found.broken) {
+        (0, broken) => counted(broken, "change skipped its approval", "changes skipped their approval"),
+        (waiting, _) => counted(waiting, "change waits for approval", "changes wait for approval"),
+    };
+    Ok(Reading::new([Value::count(found.waiting), Value::count(found.broken)], message, command)
+        .need(need, None))
+}

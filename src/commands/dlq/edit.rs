@@ -1,0 +1,198 @@
+//! `whizbang dlq edit`: supersedes a dead letter with a new message that has a corrected body.
+
+use std::path::Path;
+
+use clap::Args;
+use serde_json::Value;
+use uuid::Uuid;
+
+use crate::changes::bulk::BulkFlags;
+use crate::changes::verbs::replay::{Editing, Options, Replaying, object_to_uneditable};
+use crate::changes::{self, Chosen, Verb};
+use crate::commands::looks::ViewedMessages;
+use crate::commands::payload::redactor;
+use crate::context::Context;
+use crate::domain::printed::command;
+use crate::domain::redact::Redactor;
+use crate::domain::tools::ids::parse_uuid;
+use crate::domain::tools::json_diff::{Difference, Numbers, Side, differences};
+use crate::domain::tools::json_path::path_text;
+use crate::domain::tools::text::{escape_terminal, truncate_width};
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::ids::NamedIds;
+use crate::flags::reason::ChangeFlags;
+use crate::store::ReadTx;
+use crate::store::service::writes::edits;
+use crate::ui::{self, Draft};
+
+/// Changed values are truncated to this width when shown.
+const VALUE_WIDTH: usize = 60;
+
+#[derive(Args, Clone, Debug)]
+#[command(mut_arg("reset_observations", |arg| arg.hide(true)))]
+pub struct Edit {
+    /// The dead letter, or its message
+    #[arg(value_name = "ID", value_parser = parse_uuid)]
+    id: Uuid,
+    /// Take the new body, or only its payload, from a file, `-` for standard input, rather than from the editor [env: VISUAL, EDITOR]
+    #[arg(long, value_name = "FILE")]
+    body: Option<String>,
+    #[command(flatten)]
+    options: Options,
+    #[command(flatten)]
+    change: ChangeFlags,
+}
+
+impl Edit {
+    /// Gets the new body, shows the differences, and sends the new message.
+    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let why = changes::reason(context, &self.change)?;
+        let ticket = why.ticket.as_ref().map(|ticket| format!(" [{ticket}]")).unwrap_or_default();
+        let actor = context.actor()?.name;
+        let redactor = redactor(&context.settings)?;
+        // The message gets a new id, which has no observations yet.
+        let options = Options { reset_observations: true, ..self.options };
+        let (replay, id) = (Replaying::new(options, &context.settings)?, self.id);
+        let look = async |tx: &mut ReadTx<'_>| {
+            let mut planned = replay.plan(tx, &[id]).await?;
+            object_to_uneditable(&mut planned, tx.capabilities().recovery());
+            let ready = planned.iter().any(|item| item.decisive(&replay.given()).iter().all(|one| one.ask));
+            let target = planned.iter().filter(|_| ready).find_map(|item| item.target.as_ref());
+            let Some((message, letter)) = target.and_then(|of| Some((of.message_id, of.dead_letter_id?)))
+            else {
+                return Ok(None);
+            };
+            let mut seen = ViewedMessages::default();
+            seen.add(&tx.capabilities().service, [message, letter]);
+            Ok(edits::body(tx, letter).await?.map(|body| (body, seen)))
+        };
+        let old = context.store.read(look).await?;
+        let message_id = Uuid::now_v7();
+        let mut edit = edits::Edit { message_id, old_body: String::new(), new_body: String::new() };
+        let mut changed = Vec::new();
+        // No body means that there is an objection, which `changes::run` reports below.
+        if let Some((old, seen)) = old {
+            seen.record(context, &why).await;
+            let before: Value = serde_json::from_str(&old).map_err(|error| {
+                Error::new(ExitStatus::Conflict, "the body nests too deep to be edited").because(error)
+            })?;
+            let after = in_envelope(&before, self.new_body(context, &old)?)?;
+            let (before_shown, after_shown) = (redacted(&before, &redactor), redacted(&after, &redactor));
+            let found = differences(
+                Side { value: &before, shown: &before_shown },
+                Side { value: &after, shown: &after_shown },
+                Numbers::AsWritten,
+            );
+            if found.is_empty() {
+                context.console.note("the body is unchanged; nothing was done");
+                return Ok(ExitStatus::Ok);
+            }
+            for difference in &found {
+                context.console.note(&describe(difference));
+            }
+            changed = found.iter().map(place).collect();
+            edit = edits::Edit { message_id, old_body: old, new_body: after.to_string() };
+        }
+        let note = format!("edit: superseded by message {message_id}: {}{ticket}", why.reason);
+        let verb = Editing { replay, options: self.options, edit, changed, actor, note };
+        let named = NamedIds { ids: vec![self.id], malformed: Vec::new() };
+        changes::run(context, &verb, &Chosen::named(named), &self.change, &BulkFlags::default()).await
+    }
+
+    /// Reads the new body from `--body` or from the editor.
+    fn new_body(&self, context: &mut Context<'_>, old: &str) -> Result<Value> {
+        if let Some(file) = &self.body {
+            let text = if file == "-" {
+                let mut text = String::new();
+                context.console.stdin().read_to_string(&mut text).map_err(|error| {
+                    Error::usage("the body on standard input cannot be read").because(error)
+                })?;
+                text
+            } else {
+                std::fs::read_to_string(file).map_err(|error| {
+                    Error::usage(format!("the file of --body cannot be read: {file}")).because(error)
+                })?
+            };
+            return parse(&text).map_err(|why| Error::usage(format!("the body is no JSON: {why}")));
+        }
+        if !context.console.interactive() {
+            return Err(Error::usage("an editor needs a terminal")
+                .hint("give the new body with `--body FILE`, `-` for standard input"));
+        }
+        let editor = context.env.var("VISUAL").or(context.env.var("EDITOR")).map(str::to_owned);
+        let Some(editor) = editor else {
+            return Err(Error::usage("no editor is set")
+                .hint("set VISUAL or EDITOR, or give the new body with `--body FILE`"));
+        };
+        let draft = Draft::new(Path::new(context.env.var("TMPDIR").unwrap_or("/tmp")), old)?;
+        loop {
+            let text = draft.edit(&editor)?;
+            match parse(&text) {
+                Ok(body) => return Ok(body),
+                Err(why) => context.console.warn(&format!("the body is no JSON: {why}")),
+            }
+            if !ui::confirm("edit it again?")? {
+                return Err(Error::new(ExitStatus::Declined, "declined; nothing was changed"));
+            }
+        }
+    }
+}
+
+fn parse(text: &str) -> Result<Value, String> {
+    let body: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    if has_nul(&body) { Err("a text in it holds a NUL character".to_owned()) } else { Ok(body) }
+}
+
+/// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise (facts §3.6).
+fn in_envelope(before: &Value, after: Value) -> Result<Value> {
+    const KEYS: [&str; 3] = ["id", "p", "h"];
+    if KEYS.iter().any(|key| before.get(key).is_none()) {
+        return Ok(after);
+    }
+    let missing: Vec<&str> = KEYS.into_iter().filter(|key| after.get(key).is_none()).collect();
+    match missing.first() {
+        None => Ok(after),
+        Some(_) if missing.len() == KEYS.len() => {
+            let mut whole = before.clone();
+            whole["p"] = after;
+            Ok(whole)
+        }
+        Some(key) => {
+            Err(Error::usage(format!("the new body has no `{key}`, without which no receiver reads it"))
+                .hint(format!(
+                    "give the whole body, as {} shows it, or only the payload, its `p`",
+                    command!("dlq show ID --payload")
+                )))
+        }
+    }
+}
+
+/// PostgreSQL cannot store a NUL in text.
+fn has_nul(value: &Value) -> bool {
+    match value {
+        Value::String(text) => text.contains('\0'),
+        Value::Array(items) => items.iter().any(has_nul),
+        Value::Object(fields) => fields.iter().any(|(key, value)| key.contains('\0') || has_nul(value)),
+        _ => false,
+    }
+}
+
+fn redacted(body: &Value, redactor: &Redactor) -> Value {
+    let mut body = body.clone();
+    redactor.redact(&mut body);
+    body
+}
+
+/// The JSON path of a difference, or `body` for the root.
+fn place(difference: &Difference) -> String {
+    if difference.path.is_empty() { "body".to_owned() } else { path_text(&difference.path) }
+}
+
+fn describe(difference: &Difference) -> String {
+    let value = |value: &Option<Value>| match value {
+        None => "nothing".to_owned(),
+        Some(value) => truncate_width(&escape_terminal(&value.to_string()), VALUE_WIDTH).into_owned(),
+    };
+    let (before, after) = (value(&difference.left), value(&difference.right));
+    format!("{}: {before} -> {after}", escape_terminal(&place(difference)))
+}

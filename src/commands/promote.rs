@@ -1,0 +1,97 @@
+//! `whizbang promote`: moves work rows to the dead letters, where they block nothing and nothing is lost.
+
+use clap::Args;
+
+use crate::changes::selection::Selection;
+use crate::changes::verbs::disposition::Author;
+use crate::changes::verbs::promote::{Fate, Promoting};
+use crate::changes::work;
+use crate::commands::message::report::Report;
+use crate::context::Context;
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::Action;
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::printed::command;
+use crate::domain::tools::text::contains_control;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::at_least::at_least;
+use crate::flags::filters::WorkFlags;
+use crate::flags::named_value::NamedValue;
+use crate::flags::reason::ChangeFlags;
+
+#[derive(Args, Clone, Debug)]
+// The filter is renamed, because here `--failure-reason` sets the reason of the new dead letters.
+#[command(mut_arg("failure_reasons", |arg| arg.long("failed-with")))]
+pub struct Promote {
+    // Must come before the flattened flags, whose help heading carries over to later fields.
+    /// The failure reason to record [default: that of the message, or max-attempts-exceeded]
+    #[arg(long, value_name = "REASON", value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
+    failure_reason: Option<FailureReason>,
+    /// The build of the service to record, its generation [default: that of the newest dead letter]
+    #[arg(long, value_name = "TEXT")]
+    generation: Option<String>,
+    /// How many attempts the service makes
+    #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
+    max_attempts: i32,
+    /// Give the messages up; they are never retried. Otherwise they are held until somebody decides
+    #[arg(long, conflicts_with = "let_service_recover")]
+    give_up: bool,
+    /// Let the service put the messages back by itself; they lose their place in the stream, before October 2026 columns too
+    #[arg(long)]
+    let_service_recover: bool,
+    /// Also every message behind them in their streams, the last first, so that none of them runs meanwhile
+    #[arg(long)]
+    with_followers: bool,
+    /// Then print all that is known of the messages, for a ticket to their developers
+    #[arg(long, conflicts_with_all = ["plan_only", "dry_run"])]
+    report: bool,
+    #[command(flatten)]
+    selection: Selection<WorkFlags>,
+    #[command(flatten)]
+    guards: work::Guards,
+    #[command(flatten)]
+    change: ChangeFlags,
+}
+
+impl Promote {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        self.guards.only(self.selection.table());
+        let generation = self.generation.as_deref().map(str::trim);
+        if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
+            return Err(Error::usage("the generation is empty or has control characters").hint(format!(
+                "give it as the service writes it; {} lists those in use",
+                command!("dlq histogram --by generation")
+            )));
+        }
+        let fate = match (self.give_up, self.let_service_recover) {
+            (true, _) => Fate::GiveUp,
+            (_, true) => Fate::Service,
+            _ => Fate::Hold,
+        };
+        if self.failure_reason.is_some() && self.selection.ids.is_empty() {
+            context.console.warn(
+                "`--failure-reason` is the reason that the new dead letters get; `--failed-with` selects rows by theirs",
+            );
+        }
+        let author = Author::of(context, Action::Promote, &self.change)?;
+        let verb =
+            Promoting::new(author, self.failure_reason, generation, self.max_attempts, fate, self.guards);
+        if self.report && !context.console.layout().is_for_people() {
+            return Err(Error::usage("`--report` prints a text for people")
+                .hint(format!("for programs there is {}", command!("message show ID --payload -o json"))));
+        }
+        let status = match self.with_followers {
+            true => self.selection.run_with_followers(context, &verb, &self.change).await?,
+            false => self.selection.run(context, &verb, &self.change).await?,
+        };
+        if let Some(operation) = context.made.filter(|_| self.report) {
+            let report = Report::of(operation, &self.change).run(context).await;
+            report.map_err(|error| {
+                let told =
+                    format!("the messages are moved, but the report of them could not be made: {error}");
+                error.with_message(told)
+            })?;
+        }
+        Ok(status)
+    }
+}

@@ -1,0 +1,55 @@
+//! `whizbang replay`: puts dead letters back into their work tables.
+
+use clap::Args;
+
+use crate::changes::selection::Selection;
+use crate::changes::verbs::replay::{Options, Replaying};
+use crate::commands::operation::watch::Watch;
+use crate::context::Context;
+use crate::domain::printed::command;
+use crate::domain::runbook::worst;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::filters::DeadLetterFlags;
+use crate::flags::reason::ChangeFlags;
+
+// Takes dead letter ids or message ids.
+#[derive(Args, Clone, Debug)]
+pub struct Replay {
+    #[command(flatten)]
+    selection: Selection<DeadLetterFlags>,
+    /// Hold the dead letters of a plan until their turn, so that the service does not put them back by itself before
+    #[arg(long, help_heading = "Replay")]
+    reserve: bool,
+    /// Then look on until each message has run or failed again, and say what became of them
+    #[arg(long, help_heading = "Replay", conflicts_with_all = ["plan_only", "dry_run"])]
+    follow: bool,
+    #[command(flatten)]
+    options: Options,
+    #[command(flatten)]
+    change: ChangeFlags,
+}
+
+impl Replay {
+    pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        if self.reserve {
+            self.selection.reserve();
+        }
+        let options = Options {
+            table: self.selection.table(),
+            found_unasked: self.selection.finds_unasked(),
+            ..self.options
+        };
+        let replay = Replaying::new(options, &context.settings)?;
+        if self.follow && !context.console.layout().is_for_people() {
+            return Err(Error::usage("`--follow` is for people").hint(format!(
+                "for programs there is {}, with the `operation_id` of the report",
+                command!("operation watch OPERATION_ID")
+            )));
+        }
+        let status = self.selection.run(context, &replay, &self.change).await?;
+        match context.made.filter(|_| self.follow) {
+            Some(operation) => Ok(worst([status, Watch::first_try(operation).run(context).await?])),
+            None => Ok(status),
+        }
+    }
+}

@@ -1,0 +1,117 @@
+//! How a repair attempt is recorded and reported.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::AttemptResult;
+use super::task::{By, Task};
+use crate::context::Context;
+use crate::domain::change::{Action, ItemResult, Outcome};
+use crate::domain::printed::command;
+use crate::domain::saga::repair::{Key, ParticipantAnswer, Repair, Result as Judged, State};
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::reason::ActionReason;
+use crate::store::Request;
+
+/// Builds the operation of an attempt. Its parameters are enough to carry it out later.
+pub fn request(context: &Context<'_>, task: &Task<'_>, key: &Key, why: &ActionReason) -> Result<Request> {
+    let (action, by, policy) = match task.by {
+        By::Job { policy, .. } => (Action::Reconcile, "job", Some(policy.name())),
+        By::Person { .. } => (task.repair.action(), "person", None),
+    };
+    Ok(Request {
+        operation_id: Uuid::now_v7(),
+        action,
+        actor: context.actor()?,
+        reason: why.reason.clone(),
+        ticket: why.ticket.clone(),
+        selection: json!({"saga": key.saga, "saga_id": key.saga_id}),
+        parameters: json!({
+            "saga": key.saga, "saga_id": key.saga_id, "invariant": key.invariant, "repair": key.repair.name(),
+            "repair_key": key.id(), "by": by, "policy": policy, "version": task.saga.version, "again": task.again(),
+        }),
+        argv: context.argv.clone(),
+        named: vec![key.saga_id.clone()],
+    })
+}
+
+pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> Outcome {
+    let answers = |told: &[ParticipantAnswer]| -> Value {
+        let answers: BTreeMap<&str, String> =
+            told.iter().map(|told| (told.probe.as_str(), told.answer.to_string())).collect();
+        json!(answers)
+    };
+    let state = attempted.state();
+    let result = match state {
+        Some(State::Done) => ItemResult::Done,
+        Some(State::CompensationFailed | State::Failed) => ItemResult::Failed,
+        Some(State::Refused) | None => ItemResult::Skipped,
+        Some(State::Started | State::Made | State::Unknown) => ItemResult::Pending,
+    };
+    let code = match (&attempted.refusal, state) {
+        (Some(refusal), _) => Some(refusal.code.to_owned()),
+        (None, Some(State::Done)) => None,
+        (None, state) => state.map(|state| state.name().to_owned()),
+    };
+    let message = match (&attempted.refusal, &attempted.judged) {
+        (Some(refusal), _) => refusal.why.clone(),
+        (None, Some(judged)) => sentence(task, judged),
+        (None, None) => String::new(),
+    };
+    Outcome {
+        named: key.saga_id.clone(),
+        target: None,
+        result,
+        code,
+        message,
+        warnings: Vec::new(),
+        after: json!({
+            "saga": key.saga, "saga_id": key.saga_id, "invariant": key.invariant, "repair_key": key.id(),
+            "state": state.map(State::name), "version": attempted.version, "probes": {"before": answers(&attempted.before), "after": answers(&attempted.after)},
+            "undone": attempted.judged.as_ref().map(|judged| &judged.undone),
+            "remains": attempted.judged.as_ref().map(|judged| &judged.remains), "held_by": attempted.held,
+        }),
+    }
+}
+
+fn sentence(task: &Task<'_>, judged: &Judged) -> String {
+    let list = |names: &[String]| if names.is_empty() { "nothing".to_owned() } else { names.join(", ") };
+    let (undone, remains) = (list(&judged.undone), list(&judged.remains));
+    let why = judged.why.as_deref().unwrap_or_default();
+    let saga_id = &task.saga.saga_id;
+    match (judged.state, task.repair) {
+        (State::Done, Repair::Compensate) => format!("compensated; the probes confirm it: {undone}"),
+        (State::Done, Repair::Complete) => format!("completed; the probes confirm it: {undone}"),
+        (State::CompensationFailed, _) => format!(
+            "COMPENSATION_FAILED: {why}; undone: {undone}; remains: {remains}; {} tries it once more",
+            command!("saga compensate {saga_id} --again")
+        ),
+        (state, repair) => format!("{repair} is {}: {why}; remains: {remains}", state.name()),
+    }
+}
+
+/// The exit code: 1 if a repair failed, 3 if one is unconfirmed or only some were made, 6 if all were skipped.
+pub fn status(results: &[ItemResult]) -> ExitStatus {
+    let any = |wanted| results.contains(&wanted);
+    match (any(ItemResult::Failed), any(ItemResult::Pending), any(ItemResult::Done), any(ItemResult::Skipped))
+    {
+        (true, ..) => ExitStatus::Failed,
+        (false, true, ..) | (false, false, true, true) => ExitStatus::Partial,
+        (false, false, false, true) => ExitStatus::Conflict,
+        _ => ExitStatus::Ok,
+    }
+}
+
+/// The error for an id that does not match exactly one saga.
+pub fn not_one(saga_id: &str, kinds: &[String]) -> Error {
+    match kinds {
+        [] => Error::conflict(format!("no saga that the configuration knows has the id {saga_id}")),
+        [kind, others @ ..] if others.iter().all(|other| other == kind) => {
+            Error::conflict(format!("the query of saga.{kind} gives several rows for {saga_id}"))
+        }
+        kinds => Error::usage(format!("{saga_id} is the id of several sagas: {}", kinds.join(", ")))
+            .hint("name one kind with `--saga`"),
+    }
+}

@@ -1,0 +1,39 @@
+//! Which services of a database a command is about.
+
+use crate::error::{Error, Result};
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Scope {
+    /// The only schema that has wh_outbox. It is an error if there are several.
+    Only,
+    Named(Vec<String>),
+    /// Every schema that has wh_outbox.
+    All,
+}
+
+impl Scope {
+    pub fn one(schema: String) -> Self {
+        Self::Named(vec![schema])
+    }
+
+    /// Whether rows need a column that says which service they belong to.
+    pub fn several(&self) -> bool {
+        match self {
+            Self::Only => false,
+            Self::Named(schemas) => schemas.len() > 1,
+            Self::All => true,
+        }
+    }
+
+    /// The one schema that a change is about, or `None` for the only one there is. Naming several is a usage error.
+    pub fn single(&self) -> Result<Option<&str>> {
+        match self {
+            Self::Only => Ok(None),
+            Self::Named(schemas) if schemas.len() == 1 => Ok(Some(&schemas[0])),
+            Self::Named(_) | Self::All => {
+                Err(Error::usage("this command works on one service at a time")
+                    .hint("name one with `--schema`"))
+            }
+        }
+    }
+}

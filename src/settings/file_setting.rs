@@ -1,0 +1,42 @@
+//! Settings that come only from the configuration file.
+//!
+//! A run that does not need the file to connect continues even if the file is invalid. These settings are then unknown
+//! rather than unset, and code that depends on them must fail.
+
+use std::sync::Arc;
+
+use crate::domain::printed::command;
+use crate::error::{Error, Result};
+
+#[derive(Clone, Debug)]
+pub struct FileSetting<T> {
+    /// The configured value, or the default.
+    value: T,
+    /// Why the file could not be read.
+    fault: Option<Arc<str>>,
+}
+
+impl<T> FileSetting<T> {
+    pub(super) fn new(value: T, fault: Option<Arc<str>>) -> Self {
+        Self { value, fault }
+    }
+
+    /// Returns the value, or fails if the file is unreadable. Use this for guards and anything else that must be
+    /// correct.
+    ///
+    /// `what` completes the sentence "it is not known ..".
+    pub fn known(&self, what: &str) -> Result<&T> {
+        match &self.fault {
+            None => Ok(&self.value),
+            Some(fault) => Err(Error::config(format!("it is not known {what}: {fault}")).hint(format!(
+                "mend the configuration file; {} says what is wrong",
+                command!("config check")
+            ))),
+        }
+    }
+
+    /// Returns the value, or the default if the file is unreadable. Use this only for display.
+    pub fn shown(&self) -> &T {
+        &self.value
+    }
+}

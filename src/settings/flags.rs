@@ -1,0 +1,54 @@
+//! The settings that the command line gives. They override all other sources.
+
+use std::time::Duration;
+
+use clap::Args;
+
+use crate::domain::printed::Connection;
+use crate::domain::redact::command_line::redact_url;
+use crate::domain::tools::time_input::parse_duration;
+
+#[derive(Args, Clone, Debug, Default)]
+#[command(next_help_heading = "Connection")]
+pub struct SettingsFlags {
+    /// URL or other connection string of the database [env: WHIZBANG_DATABASE_URL, DATABASE_URL, PG*]
+    #[arg(long, global = true, value_name = "URL", hide_env_values = true)]
+    pub database_url: Option<String>,
+    /// Profile of the configuration file [env: WHIZBANG_PROFILE]
+    #[arg(long, global = true, value_name = "NAME")]
+    pub profile: Option<String>,
+    /// Schema of the service; reads take it repeatedly [env: WHIZBANG_SCHEMA]
+    #[arg(long = "schema", global = true, value_name = "NAME")]
+    pub schemas: Vec<String>,
+    /// Read every service of the database
+    #[arg(long, global = true, conflicts_with = "schemas")]
+    pub all_schemas: bool,
+    /// Time limit of the whole command
+    #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
+    pub timeout: Option<Duration>,
+    /// Time limit of one statement [default: 30s]
+    #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
+    pub statement_timeout: Option<Duration>,
+    /// How long to wait for a lock [default: 2s]
+    #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
+    pub lock_timeout: Option<Duration>,
+    /// How long to wait for each address of a server [default: 10s]
+    #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
+    pub connect_timeout: Option<Duration>,
+    /// Who acts, for the record [env: WHIZBANG_ACTOR] [default: OS user at this host]
+    #[arg(long, global = true, value_name = "NAME")]
+    pub actor: Option<String>,
+}
+
+impl SettingsFlags {
+    /// The connection flags to repeat in suggested commands.
+    pub fn printed(&self) -> Connection {
+        Connection {
+            profile: self.profile.clone(),
+            url: self.database_url.clone().filter(|url| redact_url(url) == *url),
+            secret_url: self.database_url.is_some(),
+            schemas: self.schemas.clone(),
+            all_schemas: self.all_schemas,
+        }
+    }
+}

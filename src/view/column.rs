@@ -1,0 +1,190 @@
+//! Columns: the name and meaning of a value in a report, how tables show it, and how a row yields its cell.
+
+use std::fmt;
+
+use super::cell::Cell;
+
+/// One field of a kind: a key in machine formats, a column of the table.
+#[derive(Clone, Copy, Debug)]
+pub struct Column {
+    /// Name in JSON, csv and `--columns`; the table's heading is the same in upper case.
+    pub key: &'static str,
+    /// What the field means, with its unit.
+    pub doc: &'static str,
+    /// Shown in a table only with `--wide` or when named in `--columns`.
+    pub wide: bool,
+    pub right: bool,
+    /// Never truncated in a table. A sentence that does not fit moves below its row.
+    pub whole: bool,
+    /// Moves below its row, truncated to one line, if it does not fit.
+    pub below: bool,
+    /// The column's priority when the table does not fit the terminal.
+    pub need: Need,
+    /// Holds a .NET type name, which terminals show without its namespace.
+    pub type_name: bool,
+    /// Holds future times. Tables show infinity as `never`.
+    pub ahead: bool,
+    /// Drawn in tables only (bars); machine formats leave it out.
+    pub drawn: bool,
+    /// Present only when a read covers several services.
+    pub per_service: bool,
+    /// `-o ids` prints only rows that have one of these values. Empty means all rows.
+    pub ids_of: &'static [&'static str],
+    /// The columns of the rows that a cell of this column holds.
+    nested: Option<&'static dyn Fields>,
+    pub(super) lookup: Option<Lookup>,
+}
+
+impl Column {
+    /// A column that every format shows.
+    pub const fn new(key: &'static str, doc: &'static str) -> Self {
+        Self {
+            key,
+            doc,
+            wide: false,
+            right: false,
+            whole: false,
+            below: false,
+            need: Need::Most,
+            type_name: false,
+            ahead: false,
+            drawn: false,
+            per_service: false,
+            ids_of: &[],
+            nested: None,
+            lookup: None,
+        }
+    }
+
+    /// A column whose cells are rows themselves.
+    pub const fn nested(key: &'static str, doc: &'static str, fields: &'static dyn Fields) -> Self {
+        Self { nested: Some(fields), ..Self::new(key, doc) }
+    }
+
+    /// The columns of the rows inside its cells. Empty for a column of plain values.
+    pub fn nested_columns(&self) -> Vec<Column> {
+        self.nested.map(Fields::columns).unwrap_or_default()
+    }
+
+    /// Completes the column with the function that takes its cell from a row.
+    pub const fn shows<R>(self, cell: fn(&R) -> Cell) -> Field<R> {
+        Field { column: self, cell }
+    }
+
+    /// Declares that its cells need data that is fetched only on demand.
+    #[must_use]
+    pub const fn needs(self, lookup: Lookup) -> Self {
+        Self { lookup: Some(lookup), ..self }
+    }
+
+    /// The column `service`, there only when a read covers several services.
+    pub const fn service() -> Self {
+        Self { per_service: true, ..Self::new("service", "schema of the service the row belongs to") }
+    }
+
+    #[must_use]
+    pub const fn wide(self) -> Self {
+        Self { wide: true, ..self }
+    }
+
+    #[must_use]
+    pub const fn right(self) -> Self {
+        Self { right: true, ..self }
+    }
+
+    /// Never truncates the text. Use this for explanations.
+    #[must_use]
+    pub const fn whole(self) -> Self {
+        Self { whole: true, ..self }
+    }
+
+    /// Moves the text to one line below its row if it does not fit. Use this for errors, whose first words matter most.
+    #[must_use]
+    pub const fn below(self) -> Self {
+        Self { below: true, ..self }
+    }
+
+    /// Marks future times, so that tables show infinity as `never`.
+    #[must_use]
+    pub const fn ahead(self) -> Self {
+        Self { ahead: true, ..self }
+    }
+
+    /// Drops this column first when the table does not fit.
+    #[must_use]
+    pub const fn spare(self) -> Self {
+        Self { need: Need::Least, ..self }
+    }
+
+    /// Drops this column after the [`spare`](Self::spare) ones when the table does not fit.
+    #[must_use]
+    pub const fn spare_last(self) -> Self {
+        Self { need: Need::Less, ..self }
+    }
+
+    /// Hides the .NET namespace on a terminal.
+    #[must_use]
+    pub const fn type_name(self) -> Self {
+        Self { type_name: true, ..self }
+    }
+
+    /// Restricts `-o ids` to rows with one of these values, because the next command will act on those ids.
+    #[must_use]
+    pub const fn ids_of(self, ids_of: &'static [&'static str]) -> Self {
+        Self { ids_of, ..self }
+    }
+
+    #[must_use]
+    pub const fn drawn(self) -> Self {
+        Self { drawn: true, ..self }
+    }
+}
+
+/// A column's priority. When a table does not fit the terminal, higher priorities get their space first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Need {
+    Least,
+    Less,
+    Most,
+    Always,
+}
+
+/// Data that costs an extra query, so it is fetched only when a column that is shown needs it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Lookup {
+    Verdict,
+    Tenant,
+    ReplayPlan,
+}
+
+/// A column together with the function that takes its cell from a row `R`.
+pub struct Field<R> {
+    pub column: Column,
+    pub cell: fn(&R) -> Cell,
+}
+
+// Deriving these would demand the same traits of `R`.
+impl<R> Copy for Field<R> {}
+
+impl<R> Clone for Field<R> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<R> fmt::Debug for Field<R> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.column.fmt(f)
+    }
+}
+
+/// A list of fields, whatever the type of their rows.
+pub trait Fields: fmt::Debug + Sync {
+    fn columns(&self) -> Vec<Column>;
+}
+
+impl<R> Fields for &[Field<R>] {
+    fn columns(&self) -> Vec<Column> {
+        self.iter().map(|field| field.column).collect()
+    }
+}
