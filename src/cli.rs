@@ -97,6 +97,8 @@ pub enum Command {
     /// See who changed what and why, and whether that record is complete
     #[command(subcommand)]
     Audit(commands::audit::Command),
+    /// Write the report of an incident, for the morning after
+    Report(commands::report::Report),
     /// List and check invariants (rules that must always be true)
     #[command(subcommand)]
     Invariant(commands::invariant::Command),
@@ -145,6 +147,38 @@ impl Command {
 
     /// Runs a command on the database.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        if self.may_read_a_part() {
+            let for_people = context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
+            commands::depth::choose(context, for_people)?;
+        }
+        let status = Box::pin(self.dispatch(context)).await?;
+        commands::depth::warn(context);
+        Ok(status)
+    }
+
+    /// Whether a part of a very large table can answer the command. This is never so for a change.
+    fn may_read_a_part(&self) -> bool {
+        use commands::{dlq, stream};
+        matches!(
+            self,
+            Self::Overview(_)
+                | Self::Watch(_)
+                | Self::Check(_)
+                | Self::Metrics(_)
+                | Self::Backlog(_)
+                | Self::Doctor(_)
+                | Self::Poison(_)
+                | Self::Stream(stream::Command::Blocked(_) | stream::Command::Show(_))
+                | Self::Dlq(
+                    dlq::Command::Groups(_)
+                        | dlq::Command::Histogram(_)
+                        | dlq::Command::Due(_)
+                        | dlq::Command::Campaigns(_)
+                )
+        )
+    }
+
+    async fn dispatch(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         match self {
             Self::Overview(command) => command.run(context).await,
             Self::Find(command) => command.run(context).await,
@@ -169,6 +203,7 @@ impl Command {
             Self::Reconcile(command) => command.run(context).await,
             Self::Operation(command) => command.run(context).await,
             Self::Audit(command) => command.run(context).await,
+            Self::Report(command) => command.run(context).await,
             Self::Invariant(command) => command.run(context).await,
             Self::Finding(command) => command.run(context).await,
             Self::Policy(command) => command.run(context).await,

@@ -24,6 +24,19 @@ pub struct Context<'a> {
     pub clock_is_given: bool,
     /// The operation id of the latest change, if it changed anything.
     pub made: Option<Uuid>,
+    /// The result of the latest dry run.
+    pub previewed: Option<Previewed>,
+}
+
+/// The numbers of a dry run.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Previewed {
+    /// Items that would be changed, including those that there was no time to judge.
+    pub ready: u64,
+    /// Items that exist but would be left alone.
+    pub skipped: u64,
+    /// Ids that name nothing.
+    pub unknown: u64,
 }
 
 impl Context<'_> {
@@ -32,6 +45,17 @@ impl Context<'_> {
         if let (false, Some(now)) = (self.clock_is_given, self.store.server_now()) {
             self.console.layout_mut().now = now;
         }
+    }
+
+    /// The name of the profile, if this database is asked as one of a fleet.
+    pub fn fleet_member(&self) -> Option<&str> {
+        let flags = &self.globals.connection;
+        flags.fleet.as_ref().and(flags.profile.as_deref())
+    }
+
+    /// Goes before the service in a cursor, so that one cursor orders the rows of a whole fleet.
+    pub fn cursor_prefix(&self) -> String {
+        self.fleet_member().map(|profile| format!("{profile}:")).unwrap_or_default()
     }
 
     /// The time that reports are relative to.
@@ -43,14 +67,14 @@ impl Context<'_> {
     pub fn emit<R>(&mut self, kind: &Kind<R>, rows: &[R], summary: &Summary) -> Result<ExitStatus> {
         self.adopt_server_clock();
         let count = rows.len() as u64;
-        self.console.emit(kind, rows, None, summary)?;
+        self.console.emit(kind, rows, None, &with_left_out(summary.clone(), &self.store))?;
         Ok(self.status_of_list(count))
     }
 
     /// Suggests a command to run next. Machine formats omit this.
     pub fn next_step(&mut self, what: &str, command: &Command) {
         if self.console.layout().is_for_people() {
-            self.console.note(&format!("{what}: {}", command.line()));
+            self.console.suggest(&format!("{what}: {}", command.line()));
         }
     }
 
@@ -91,4 +115,13 @@ impl Context<'_> {
             self.console.warn(&format!("this version does not know {unknown}: see {}", command!("doctor")));
         }
     }
+}
+
+/// Adds to a summary which parts of very large tables were not read, if any.
+pub fn with_left_out(mut summary: Summary, store: &Store) -> Summary {
+    let left_out = store.left_out();
+    if !left_out.is_empty() {
+        summary.insert("left_out".to_owned(), left_out.into());
+    }
+    summary
 }

@@ -33,6 +33,12 @@ pub struct OutputFlags {
     /// Exit with 4 when nothing matched
     #[arg(long, global = true)]
     pub fail_if_empty: bool,
+    /// Read all of a very large table, however long it takes
+    #[arg(long, global = true, conflicts_with = "quick")]
+    pub thorough: bool,
+    /// Let a report for scripts read only a part of a very large table
+    #[arg(long, global = true)]
+    pub quick: bool,
     /// No colour (as NO_COLOR does)
     #[arg(long, global = true)]
     pub no_color: bool,

@@ -1,38 +1,27 @@
-//! From the arguments to the exit code: parse, resolve the settings, run the command under its time
-//! limit, stop it on Ctrl-C, print what went wrong.
+//! From the arguments to the exit code: parse, run the command, print what went wrong.
 
-mod signals;
+mod fleet;
 
 use std::ffi::OsString;
-use std::future::Future;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::task::Poll;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, Parser};
-use uuid::Uuid;
 
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
 use crate::commands::{check, completions, runbook};
-use crate::context::Context;
 use crate::domain::check::State;
 use crate::domain::printed::{command, is_change, named_page, program, started_as};
 use crate::domain::tools::instant::Instant;
-use crate::domain::tools::time_input::parse_time;
 use crate::domain::unquoted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::globals::Globals;
 use crate::help;
-use crate::settings::{ASKS_FOR_COMPLETIONS, ConnectTarget, Env, Origin, Settings, resolve};
-use crate::store::cancel;
-use crate::store::{Limits, Phase, Progress, Store, Unfinished};
+use crate::launch::{Clock, Launch};
+use crate::settings::{ASKS_FOR_COMPLETIONS, ConnectTarget, Env, Origin};
 use crate::ui::{Console, Streams, is_closed_pipe};
 use crate::view::{Format, Layout};
-
-/// How long to wait for an in-flight COMMIT after Ctrl-C or `--timeout`.
-const COMMIT_GRACE: Duration = Duration::from_secs(10);
 
 /// Runs one command line. All state is passed in, except the connection flags of suggested commands
 /// (`domain/printed.rs`).
@@ -69,7 +58,7 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     let colour_notes = colour(cli.globals.output.no_color, &env, streams.stderr_is_terminal);
     let mut console = Console::new(streams, layout, cli.globals.output.quiet, colour_notes);
     cli.globals.connection.printed().adopt();
-    let result = clock.and_then(|clock| execute(cli, env, &mut console, argv, &clock));
+    let result = clock.and_then(|clock| execute(cli, env, &mut console, argv, clock));
     result.unwrap_or_else(|error| match unreachable {
         Some(unreachable) => check::unknown(&mut console, &error, unreachable),
         // A closed pipe, as with `head`, is not a failure for a command that only displays data.
@@ -109,91 +98,36 @@ fn named(argv: &[OsString]) -> String {
     words.join(" ")
 }
 
-fn execute(
-    cli: Cli,
-    env: Env,
-    console: &mut Console,
-    argv: &[OsString],
-    clock: &Clock,
-) -> Result<ExitStatus> {
+fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: Clock) -> Result<ExitStatus> {
     let Cli { globals, command } = cli;
     let command = command.unwrap_or(Command::Overview(Overview::default()));
-    if let Some(status) = command.run_alone(console, &globals, &env)? {
+    if globals.connection.fleet.is_none()
+        && let Some(status) = command.run_alone(console, &globals, &env)?
+    {
         return Ok(status);
     }
     runbook::end_with_it(&env);
     init_logging(globals.output.verbose);
-    let settings = resolve(&globals.connection, &env)?;
-    console.warn_of_configuration(settings.left_out.as_deref());
-    tracing::debug!("connect to {}", settings.target);
-    settings.target.notes.iter().for_each(|note| tracing::debug!("{note}"));
-    let runtime = tokio::runtime::Builder::new_current_thread()
-        .enable_all()
-        .build()
-        .map_err(|error| Error::new(ExitStatus::Failed, "could not start the runtime").because(error))?;
-    let store = Store::new(settings.target.clone(), limits(&settings), settings.schemas.value.clone());
-    let (target, limits, progress) = (settings.target.clone(), store.limits(), store.progress());
-    let time_limits = TimeLimits::of(&command, &settings, clock);
-    let argv: Vec<String> = argv.iter().map(|word| word.to_string_lossy().into_owned()).collect();
-    let mut context = Context {
-        console,
-        settings,
-        store,
-        globals,
-        env,
-        argv: crate::domain::redact::command_line::redact_argv(&argv),
-        clock_is_given: clock.given,
-        made: None,
+    let hard_limit = match &command {
+        Command::Check(check) => check.limit(),
+        _ => None,
     };
-    // `doctor` includes these warnings in its report.
+    let words = argv.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+    let launch = Launch { globals, env, argv: words, clock, hard_limit };
+    if let Some(name) = launch.globals.connection.fleet.clone() {
+        return fleet::run(&name, command, &named(argv), launch, console);
+    }
     let is_doctor = matches!(command, Command::Doctor(_));
     let is_overview = matches!(command, Command::Overview(_));
-    let result = runtime.block_on(async {
-        let result = interruptible(command.run(&mut context), time_limits.work, &progress).await;
-        if let (Ok(Ok(_)), false) = (&result, is_doctor) {
+    launch.run(console, async |context| match command.run(context).await {
+        Err(error) if is_overview => Err(welcome(error, &context.settings.target)),
+        // `doctor` includes this warning in its report.
+        Ok(status) if !is_doctor => {
             context.warn_of_unknown_schema();
+            Ok(status)
         }
-        let disconnect = async {
-            match &result {
-                Err(Interruption { backends, .. }) if !backends.is_empty() => {
-                    cancel(&progress, limits.connect, backends).await
-                }
-                _ => context.store.close().await,
-            }
-        };
-        // The outcome is known, so do not wait long. An unresponsive server will notice the disconnect itself.
-        let _ = tokio::time::timeout(time_limits.disconnect, disconnect).await;
-        result.unwrap_or_else(|stopped| Err(stopped.error))
-    });
-    // A pending DNS lookup must not delay the exit.
-    runtime.shutdown_background();
-    result.map_err(|error| if is_overview { welcome(error, &target) } else { error })
-}
-
-struct TimeLimits {
-    /// The limit for the command itself, if any.
-    work: Option<Duration>,
-    /// The limit for disconnecting.
-    disconnect: Duration,
-}
-
-impl TimeLimits {
-    /// `check -t` counts from startup, and reserves a tenth of its time for shutting down.
-    fn of(command: &Command, settings: &Settings, clock: &Clock) -> Self {
-        let timeout = settings.timeout.as_ref().map(|timeout| timeout.value);
-        let limit = match command {
-            Command::Check(check) => check.limit(),
-            _ => None,
-        };
-        match limit {
-            None => Self { work: timeout, disconnect: settings.connect_timeout.value },
-            Some(limit) => {
-                let disconnect = limit / 10;
-                let work = (limit - disconnect).saturating_sub(clock.began.elapsed());
-                Self { work: Some(timeout.map_or(work, |timeout| timeout.min(work))), disconnect }
-            }
-        }
-    }
+        result => result,
+    })
 }
 
 /// Adds first-run hints if no database was specified and the default one is unavailable.
@@ -229,75 +163,6 @@ fn init_logging(verbose: u8) {
         .with_target(verbose > 1)
         .without_time()
         .try_init();
-}
-
-/// An interrupted command, and the backends that had open transactions.
-struct Interruption {
-    error: Error,
-    backends: Vec<crate::store::Backend>,
-}
-
-/// Runs the command until it finishes, is interrupted or times out.
-///
-/// An in-flight COMMIT and its report are awaited, because the outcome would otherwise be unknown. The remaining chunks
-/// of a bulk operation are not.
-async fn interruptible(
-    command: impl Future<Output = Result<ExitStatus>>,
-    timeout: Option<Duration>,
-    progress: &Progress,
-) -> Result<Result<ExitStatus>, Interruption> {
-    tokio::pin!(command);
-    let limit = async {
-        match timeout {
-            Some(timeout) => tokio::time::sleep(timeout).await,
-            None => std::future::pending().await,
-        }
-    };
-    let error = tokio::select! {
-        // Poll the command first, so that Ctrl-C keeps its default action while ids are being typed on standard input.
-        biased;
-        done = &mut command => return Ok(done),
-        () = signals::asked_to_stop() => Error::new(ExitStatus::Interrupted, "interrupted"),
-        () = limit => Error::new(ExitStatus::Timeout, "the time limit of the command ran out")
-            .hint("raise `--timeout` or narrow the question"),
-    };
-    let operation = progress.operation();
-    if progress.phase() == Phase::Committing {
-        // This is polled each time the command makes progress.
-        let between_chunks = std::future::poll_fn(|_| match (progress.unfinished(), progress.phase()) {
-            (Some(_), Phase::Idle | Phase::Open) => Poll::Ready(()),
-            _ => Poll::Pending,
-        });
-        tokio::select! {
-            biased;
-            done = &mut command => return Ok(done),
-            () = between_chunks => (),
-            () = tokio::time::sleep(COMMIT_GRACE) => (),
-        }
-    }
-    let error = match (progress.unfinished(), progress.phase(), operation) {
-        (Some(Unfinished::Items(operation)), ..) => resumable(error, operation),
-        (Some(Unfinished::Repair), ..) => {
-            error.hint("run the same command again: it asks how far the repair came, and does nothing twice")
-        }
-        (_, Phase::Committing, Some(operation)) => error.hint(format!(
-            "run {}: the change was being committed, and it is not known whether it was",
-            command!("audit show {operation}")
-        )),
-        (.., Some(_)) => error.hint("note that nothing was changed: the transaction was rolled back"),
-        _ => error,
-    };
-    Err(Interruption { error, backends: progress.backends() })
-}
-
-/// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last committed one.
-fn resumable(error: Error, operation: Uuid) -> Error {
-    error
-        .hint(format!(
-            "go on with {}: what was committed stays done",
-            command!("operation resume {operation}")
-        ))
-        .hint(format!("or leave the rest undone with {}", command!("operation cancel {operation}")))
 }
 
 /// Handles help, version and usage errors. For `check`, a usage error becomes the plugin's result.
@@ -358,29 +223,6 @@ fn show(page: &clap::Error, asked: bool, mut streams: Streams) -> ExitStatus {
     }
 }
 
-/// The time at which the command began.
-struct Clock {
-    now: Instant,
-    /// The start time on the monotonic clock.
-    began: std::time::Instant,
-    /// Whether `WHIZBANG_NOW` fixed the time, for reproducible output.
-    given: bool,
-}
-
-impl Clock {
-    fn of(env: &Env) -> Result<Self> {
-        let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
-        let now = Instant::from_unix_micros(i64::try_from(since_epoch.as_micros()).unwrap_or(i64::MAX));
-        let began = std::time::Instant::now();
-        match env.var("WHIZBANG_NOW") {
-            None => Ok(Self { now, began, given: false }),
-            Some(text) => parse_time(text, now)
-                .map(|now| Self { now, began, given: true })
-                .map_err(|problem| Error::config(format!("WHIZBANG_NOW: {problem}"))),
-        }
-    }
-}
-
 fn layout(globals: &Globals, env: &Env, streams: &Streams, now: Instant) -> Layout {
     let output = &globals.output;
     Layout {
@@ -403,14 +245,6 @@ fn colour(no_color: bool, env: &Env, terminal: bool) -> bool {
     let set = |name: &str| env.var(name).is_some_and(|value| !value.is_empty());
     let forced = set("CLICOLOR_FORCE") && env.var("CLICOLOR_FORCE") != Some("0");
     !no_color && !set("NO_COLOR") && (forced || terminal)
-}
-
-fn limits(settings: &Settings) -> Limits {
-    Limits {
-        connect: settings.connect_timeout.value,
-        statement: settings.statement_timeout.value,
-        lock: settings.lock_timeout.value,
-    }
 }
 
 #[cfg(test)]

@@ -7,7 +7,8 @@
 //!
 //! `cargo bench -- message overview` measures only commands whose names contain one of the words. `bulk` measures a
 //! large replay (see [`bulk`]); `export` and `groups` read very many dead letters (see [`many`]). `quick` measures
-//! everything in docs/performance.md with a third of the runs, in about 15 minutes.
+//! the reads and the replay with a third of the runs, in about 15 minutes.
+//! `large` measures only the reports on ten million rows (see [`large`]), and `fleet` only ten databases at once.
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead letters and
 //! streams.
@@ -17,6 +18,8 @@ mod answers;
 mod bulk;
 mod child;
 mod data;
+mod fleet;
+mod large;
 mod many;
 mod measure;
 mod tables;
@@ -38,6 +41,12 @@ fn main() {
     words.retain(|word| word != "quick");
     let quick = words.len() < asked;
     measure::be_quick(quick);
+    if words.iter().any(|word| word == "large") {
+        return large::run();
+    }
+    if words.iter().any(|word| word == "fleet") {
+        return fleet::run();
+    }
     if measure::cases(&words).next().is_some() {
         reads(&words);
     }

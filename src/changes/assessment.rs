@@ -11,7 +11,7 @@ use super::report::FEW;
 use super::requirements::Requirements;
 use super::trial::Trial;
 use super::warnings::Warnings;
-use super::{Chosen, Subject, Verb};
+use super::{Chosen, Subject};
 use crate::changes::any_verb::{AnyVerb, Forecast, Terms};
 use crate::domain::change::{Action, ItemResult, Outcome, Planned};
 use crate::domain::failure_reason::FailureReason;

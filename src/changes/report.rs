@@ -13,8 +13,8 @@ use super::assessment::{Assessment, Group};
 use super::closing::{Subtotals, follow_up, totals};
 use super::outcome::{HANDED_OVER, as_reported};
 use super::warnings::Warnings;
-use crate::context::Context;
-use crate::domain::change::{Action, ItemResult, Outcome, Tally};
+use crate::context::{Context, Previewed};
+use crate::domain::change::{Action, ItemResult, NOT_FOUND, Outcome, Tally};
 use crate::domain::printed::command;
 use crate::domain::signature::masked;
 use crate::domain::tools::text::escape_terminal;
@@ -148,6 +148,8 @@ pub fn report(
 ) -> Result<()> {
     let made = std::ptr::eq(kind, &KIND);
     let changed = settled.tally();
+    context.previewed =
+        (!made).then(|| previewed(changed.pending, changed.skipped + changed.failed, &settled.outcomes));
     let settled = &as_reported(settled);
     let touched = |outcome: &&Outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending);
     // The next command of a pipe must not act on what this one left alone.
@@ -315,6 +317,9 @@ pub(super) fn preview(
     (digest, kept): (Option<&str>, bool),
 ) -> Result<()> {
     let kept = kept.then_some(request.operation_id);
+    let skipped = assessment.judged - assessment.ready();
+    context.previewed =
+        Some(previewed(assessment.members.saturating_sub(skipped), skipped, &assessment.items));
     let all_seen = assessment.items.len() as u64 == assessment.members;
     if kept.is_none() && all_seen && one_by_one(context.console.layout(), named, assessment.items.len()) {
         let for_people = is_for_people(context.console.layout());
@@ -379,4 +384,10 @@ fn would_be(action: Action, assessment: &Assessment, is_judged: bool) -> String 
     };
     let so_far = if judged < members { format!(" of the {judged} looked at so far") } else { String::new() };
     format!("{action}: {members} matched, {} would be {past}{left}{so_far}", assessment.ready())
+}
+
+/// `left` counts all items that would not be changed, including unknown ids.
+fn previewed(ready: u64, left: u64, outcomes: &[Outcome]) -> Previewed {
+    let unknown = outcomes.iter().filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND)).count() as u64;
+    Previewed { ready, skipped: left.saturating_sub(unknown), unknown }
 }

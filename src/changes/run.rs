@@ -27,7 +27,7 @@ use super::outcome::{malformed, status};
 use super::report;
 use super::requirements::UNWATCHED;
 use super::trial::Trial;
-use super::{Chosen, Verb, agree, reason, second_person};
+use super::{Chosen, agree, reason, second_person};
 use crate::changes::any_verb::{AnyVerb, Terms};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};

@@ -29,8 +29,9 @@ impl Backlog {
         let parked: i64 = services.iter().map(|schedule| schedule.waiting(WaitReason::Parked).count()).sum();
         context.emit(&KIND, &services, &Summary::new())?;
         if parked > 0 {
+            let at_least = if context.store.left_out().is_empty() { "" } else { "at least " };
             context.console.note(&format!(
-                "{parked} parked messages wait until somebody unparks them; {} shows the streams behind them",
+                "{at_least}{parked} parked messages wait until somebody unparks them; {} shows the streams behind them",
                 command!("stream blocked")
             ));
         }

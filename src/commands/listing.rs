@@ -5,7 +5,7 @@
 use clap::Args;
 
 use crate::commands::next_steps::{self, Step};
-use crate::context::Context;
+use crate::context::{Context, with_left_out};
 use crate::domain::tools::cursor::{Cursor, Position};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -135,10 +135,11 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
         return Err(Error::usage("the cursor belongs to another order of this list")
             .hint("give the same --sort as for the page that printed it"));
     }
-    // The first page is fetched before the report begins, so that the server's clock is known.
     let shown = context.console.layout().shown(list.kind())?;
+    let prefix = context.cursor_prefix();
+    // The first page is fetched before the report begins, so that the server's clock is known.
     let mut portion = flags.limit.min(CHUNK);
-    let mut rows = fetch(&mut context.store, list, after.as_ref(), portion, &shown).await?;
+    let mut rows = fetch(&mut context.store, list, after.as_ref(), &prefix, portion, &shown).await?;
     context.adopt_server_clock();
     let Context { console, store, .. } = context;
     let mut writer = console.report(list.kind())?;
@@ -154,7 +155,7 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
                 next = after.map(|(key, service)| Cursor::encode(&key, &service).to_string());
                 break 'pages;
             }
-            after = Some((list.key(&row), service.clone()));
+            let (key, owner) = &*after.insert((list.key(&row), format!("{prefix}{service}")));
             if !list.keep(&row) {
                 continue;
             }
@@ -162,6 +163,7 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
                 steps = list.next_steps(&row, &service);
             }
             list.note_shown(&row);
+            writer.place(key, owner);
             let known = list.known(&row);
             let written = match list.line(row) {
                 Decoded::Read(line) => writer.row(list.kind(), &InService::new(service, line)),
@@ -175,10 +177,10 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
         if last_page {
             break;
         }
-        rows = fetch(store, list, after.as_ref(), portion, &shown).await?;
+        rows = fetch(store, list, after.as_ref(), &prefix, portion, &shown).await?;
     }
     let page = Page { limit: flags.limit, count: writer.count(), next };
-    writer.finish(Some(&page), &list.summary()).map_err(output_failure)?;
+    writer.finish(Some(&page), &with_left_out(list.summary(), store)).map_err(output_failure)?;
     for warning in odd_rows {
         console.warn(&warning);
     }
@@ -188,9 +190,7 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
     if let Some(note) = list.note_when_empty().filter(|_| page.count == 0) {
         console.note(note);
     }
-    if let Some(cursor) = &page.next {
-        console.note(&format!("more follow: --after '{cursor}'"));
-    }
+    console.offer_next(&page);
     next_steps::tell(console, &steps);
     Ok(flags.status(context, page.count))
 }
@@ -219,6 +219,7 @@ async fn fetch<L: List>(
     store: &mut Store,
     list: &L,
     after: Option<&(L::Key, String)>,
+    prefix: &str,
     portion: u64,
     shown: &Shown,
 ) -> Result<Vec<(String, L::Row)>> {
@@ -231,7 +232,10 @@ async fn fetch<L: List>(
     let pages = store
         .read_each(async |tx| {
             let service = list.home(tx.capabilities());
-            let after = after.map(|(key, last)| After { key: key.clone(), inclusive: service > *last });
+            let after = after.map(|(key, last)| After {
+                key: key.clone(),
+                inclusive: format!("{prefix}{service}") > *last,
+            });
             let rows = list.page(tx, after.as_ref(), wanted, shown).await?;
             Ok(rows.into_iter().map(|row| (service.clone(), row)).collect::<Vec<_>>())
         })

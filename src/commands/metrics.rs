@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use clap::Args;
 
 use super::check::CheckOptions;
+use super::depth;
 use super::vitals::Vitals;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
@@ -19,12 +20,13 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
+use crate::fleet::{Answer, Fleet};
 use crate::store::record::findings::{self, LastCheck};
 use crate::store::service::dead_letter_counts::{self, CountBy};
 use crate::store::service::dead_letter_totals::unrecovered;
 use crate::store::service::vitals::{self, OperationCount};
 use crate::store::{ReadTx, Store};
-use crate::ui::Destination;
+use crate::ui::{Console, Destination};
 use crate::view::{Exposition, Family, Format};
 
 #[derive(Args, Clone, Debug)]
@@ -55,39 +57,65 @@ impl Metrics {
     /// Unreadable parts are omitted with a warning and determine the exit code. Any failure leaves the text file
     /// unchanged.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        if context.globals.output.format != Format::Table {
+        let file = self.destination(context.console)?;
+        let (exposition, status) = self.collect(context).await?;
+        // Keep the old file. Its age reveals the problem, whereas missing metrics would go unnoticed.
+        if file.is_none() || status == ExitStatus::Ok {
+            write(context.console, file, &exposition)?;
+        }
+        Ok(status)
+    }
+
+    /// One database must not silence the others, so the file is always written, and `whizbang_up` tells who is missing.
+    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
+        let file = self.destination(fleet.console)?;
+        let answers = fleet.ask(async |context| {
+            depth::choose(context, false)?;
+            let collected = self.collect(context).await;
+            depth::warn(context);
+            collected
+        });
+        let (mut all, mut status) = (Exposition::of(FAMILIES), ExitStatus::Ok);
+        for Answer { profile, value: (exposition, own) } in answers {
+            all.append(&exposition);
+            all.count("whizbang_up", &[("profile", &profile)], (own == ExitStatus::Ok).into());
+            if own != ExitStatus::Ok {
+                status = ExitStatus::Partial;
+            }
+        }
+        fleet.failures().for_each(|(profile, _)| all.count("whizbang_up", &[("profile", profile)], 0));
+        write(fleet.console, file, &all)?;
+        Ok(status)
+    }
+
+    /// Opens the file, if there is one, so that it is known to be writable before any database is asked.
+    fn destination(&self, console: &mut Console) -> Result<Option<Destination>> {
+        if console.layout().format != Format::Table {
             return Err(Error::usage("metrics have a format of their own").hint("leave out `--output`"));
         }
-        // Make sure that the file is writable before querying the database.
         let file = self.textfile.as_deref().map(|path| Destination::create(path, true)).transpose()?;
         if self.textfile.as_ref().is_some_and(|path| path.extension().is_none_or(|end| end != "prom")) {
-            context.console.warn("the textfile collector reads only files whose names end in .prom");
+            console.warn("the textfile collector reads only files whose names end in .prom");
         }
+        Ok(file)
+    }
+
+    async fn collect(&self, context: &mut Context<'_>) -> Result<(Exposition, ExitStatus)> {
         let mut services = Vec::new();
         let options = CheckOptions::of(context, self.min_attempts);
         for vitals in Vitals::fetch(&mut context.store, &options).await? {
             services.push(self.fetch(&mut context.store, vitals).await);
         }
         // Two databases may each have a service of the same name.
-        let database = context.settings.target.database.value.as_str();
-        let mut exposition = Exposition::of(FAMILIES).labelled(&[("database", database)]);
+        let mut labels = Vec::from_iter(context.fleet_member().map(|profile| ("profile", profile)));
+        labels.push(("database", &context.settings.target.database.value));
+        let mut exposition = Exposition::of(FAMILIES).labelled(&labels);
         services.iter().for_each(|metrics| metrics.expose(&mut exposition));
-        let text = exposition.text();
-        let status = Vitals::status(services.iter().map(|metrics| &metrics.vitals));
-        match file {
-            None => context.console.print(&text)?,
-            // Keep the old file. Its age reveals the problem, whereas missing metrics would go unnoticed.
-            Some(_) if status != ExitStatus::Ok => {}
-            Some(mut file) => {
-                file.readable_by_all()?;
-                file.write(&text)?;
-                file.finish()?;
-            }
-        }
+        exposition.comments.extend(depth::warning(context));
         for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
             context.console.warn(&format!("left out: {}", error.with_causes()));
         }
-        Ok(status)
+        Ok((exposition, Vitals::status(services.iter().map(|metrics| &metrics.vitals))))
     }
 
     /// Fetches the data that only `metrics` reports.
@@ -119,6 +147,13 @@ impl Metrics {
     }
 }
 
+fn write(console: &mut Console, file: Option<Destination>, exposition: &Exposition) -> Result<()> {
+    let Some(mut file) = file else { return console.print(&exposition.text()) };
+    file.readable_by_all()?;
+    file.write(&exposition.text())?;
+    file.finish()
+}
+
 impl ServiceMetrics {
     fn expose(&self, out: &mut Exposition) {
         let vitals = &self.vitals;
@@ -138,11 +173,14 @@ impl ServiceMetrics {
             };
             out.count("whizbang_check_state", &[service, ("check", finding.name)], state);
             for measured in &finding.measured {
-                if let Some(value) = measured.value.number() {
+                if let Some(value) = measured.value.number().filter(|_| !finding.partial) {
                     let labels = [service, ("check", finding.name), ("measure", measured.label.as_str())];
                     out.add("whizbang_check_value", &labels, value);
                 }
             }
+        }
+        if !vitals.parts.is_empty() {
+            out.count("whizbang_partial", &[service], 1);
         }
         if let Some(totals) = &vitals.dead_letters {
             let counts = totals.by_status();
@@ -289,6 +327,8 @@ const STATES: [(WorkState, &str); 6] = [
 
 /// All metrics, in output order.
 static FAMILIES: &[Family] = &[
+    Family::gauge("whizbang_partial", "With --quick: 1 if the counts of the service are lower bounds."),
+    Family::gauge("whizbang_up", "With --fleet: 1 if the database of the profile answered in full, else 0."),
     Family::gauge("whizbang_collected_timestamp_seconds", "When this was read, by the clock of the server."),
     Family::gauge(
         "whizbang_check_state",

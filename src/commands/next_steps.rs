@@ -13,6 +13,6 @@ pub fn tell(console: &mut Console, steps: &[Step]) {
     }
     let width = steps.iter().map(|(label, _)| label.len()).max().unwrap_or_default() + 1;
     for (label, command) in steps {
-        console.note(&format!("{:width$} {}", format!("{label}:"), command.line()));
+        console.suggest(&format!("{:width$} {}", format!("{label}:"), command.line()));
     }
 }

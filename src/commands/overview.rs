@@ -1,9 +1,7 @@
 //! `whizbang overview`, the default command: what needs attention, what resolves by itself, and where the messages are.
 
-mod outage;
 mod screen;
 
-pub(super) use outage::TransientLetters;
 pub(super) use screen::screen;
 
 use clap::Args;
@@ -52,7 +50,7 @@ impl Overview {
             deaths_by_hour: true,
             ..CheckOptions::of(context, self.min_attempts)
         };
-        let mut services = Vitals::fetch(&mut context.store, &options).await?;
+        let services = Vitals::fetch(&mut context.store, &options).await?;
         context.adopt_server_clock();
         let status = Vitals::status(&services);
         let mut notes: Vec<String> = services
@@ -62,17 +60,16 @@ impl Overview {
             .collect();
         let layout = context.console.layout();
         if layout.is_for_people() && !layout.wide && layout.columns.is_none() {
-            for service in &mut services {
-                service.transient = outage::remaining_transient(context, service).await;
+            for service in &services {
                 // Don't repeat in a note what the screen already says.
                 let shown = screen::hog(service).and(service.circumstances.as_ref());
                 let shown = shown.and_then(|circumstances| circumstances.starved(Some(&service.service)));
                 notes.retain(|note| Some(note) != shown.as_ref());
             }
-            let layout = context.console.layout();
             let database = context.store.target().database.value.as_str();
+            let draw = if context.fleet_member().is_some() { screen::brief } else { screen };
             let screens: Vec<String> =
-                services.iter().map(|service| screen(service, database, layout)).collect();
+                services.iter().map(|service| draw(service, database, layout)).collect();
             context.console.print_styled(&screens.join("\n"))?;
         } else {
             report(context, &services)?;

@@ -54,6 +54,12 @@ impl Payload {
         Ok(Self { raw, redactor })
     }
 
+    /// For rows of the record, which are shown without bodies. They stay readable if the configuration is not, and
+    /// are then redacted by the built-in keys.
+    pub fn for_record(settings: &Settings, raw: bool) -> Self {
+        Self { raw, redactor: redactor(settings).unwrap_or_default() }
+    }
+
     /// A copy of the document, redacted unless `--raw` was given.
     pub fn shown(&self, document: &Value) -> Value {
         let mut shown = document.clone();

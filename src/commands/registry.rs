@@ -41,6 +41,7 @@ pub fn kinds() -> Vec<Outline> {
         super::poison::list::KIND.outline(),
         super::policy::show::KIND.outline(),
         super::reconcile::report::KIND.outline(),
+        super::report::KIND.outline(),
         super::runbook::report::KIND.outline(),
         super::saga::list::KIND.outline(),
         super::saga::probe::KIND.outline(),
@@ -50,6 +51,9 @@ pub fn kinds() -> Vec<Outline> {
         super::stream::blocked::KIND.outline(),
         super::stream::blocked_one::KIND.outline(),
         super::stream::show::KIND.outline(),
+        super::dlq::groups::fleet::KIND.outline(),
+        super::message::journey::KIND.outline(),
+        crate::fleet::COMMANDS.outline(),
         super::watch::KIND.outline(),
     ]
 }

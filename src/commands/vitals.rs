@@ -4,7 +4,6 @@
 
 use super::check::{Cached, CheckOptions, Finding, Round, run_all_checks};
 use super::needs::unknown;
-use super::overview::TransientLetters;
 use crate::domain::diagnosis::{Cause, Circumstances, Survey, cause};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
@@ -12,6 +11,7 @@ use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::service::dead_letter_totals::DeadLetterTotals;
 use crate::store::service::overview::{States, WorkCounts};
+use crate::store::service::parts::Part;
 use crate::store::service::streams::{Blocked, BlockedLanes};
 use crate::store::{Decoded, ReadTx, Store};
 
@@ -20,13 +20,13 @@ pub struct Vitals {
     /// The server's time when the checks began.
     pub now: Instant,
     pub findings: Vec<Finding>,
+    /// The parts that were read instead of their whole tables. Their counts are lower bounds.
+    pub parts: Vec<Part>,
     pub states: Option<States>,
     pub circumstances: Option<Circumstances>,
     pub streams: Option<BlockedLanes>,
     /// `None` if they are unreadable or the service keeps none.
     pub dead_letters: Option<DeadLetterTotals>,
-    /// The dead letters with a transient error, if they were judged individually.
-    pub transient: Option<TransientLetters>,
     /// The errors from parts that could not be read, including those of [`Self::ask`].
     pub errors: Vec<Error>,
 }
@@ -61,18 +61,10 @@ impl Vitals {
         if nothing && !errors.is_empty() {
             return Err(errors.swap_remove(0));
         }
+        let parts = cache.parts.clone();
         let Round { service, now, findings, .. } = round;
-        let mut vitals = Self {
-            service,
-            now,
-            findings,
-            states,
-            circumstances,
-            streams,
-            dead_letters,
-            transient: None,
-            errors,
-        };
+        let mut vitals =
+            Self { service, now, findings, parts, states, circumstances, streams, dead_letters, errors };
         vitals.explain_oldest_wait();
         Ok(vitals)
     }
@@ -91,6 +83,7 @@ impl Vitals {
             _ if self.lanes().iter().any(is_behind) => {
                 "another message of their stream is in the way".to_owned()
             }
+            _ if self.parts.contains(&Part::Outbox) => return,
             1 => "the only instance has not taken them".to_owned(),
             live => format!("{live} instances are alive and have not taken them"),
         };

@@ -2,6 +2,7 @@
 //!
 //! A command formats like any value: `format!("{} shows it", command!("dlq show {id}"))`.
 
+use std::cell::RefCell;
 use std::ffi::OsString;
 use std::fmt;
 use std::path::Path;
@@ -82,13 +83,17 @@ const GO_ON: [&str; 3] = ["operation apply", "operation resume", "operation canc
 /// Commands that need no database, and so get no connection flags.
 const WITHOUT_DATABASE: [&str; 4] = ["completions", "demo", "help", "man"];
 
-/// The connection that printed commands use. Unset if this run has none.
-static CONNECTION: OnceLock<Connection> = OnceLock::new();
+thread_local! {
+    /// The connection that printed commands use. Each database of a fleet has a thread, and so a connection, of its own.
+    static CONNECTION: RefCell<Connection> = RefCell::default();
+}
 
 /// Which database and services a run is about, as its flags say.
 #[derive(Clone, Debug, Default)]
 pub struct Connection {
     pub profile: Option<String>,
+    /// Printed only if there is no profile.
+    pub fleet: Option<String>,
     /// `--database-url`, where it holds no password.
     pub url: Option<String>,
     /// Whether a URL with a password was given, which a reader has to fill in again.
@@ -99,9 +104,9 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Makes printed commands use this connection. Only the first call in a process counts, which matters in tests.
+    /// Makes the commands that this thread prints use this connection.
     pub fn adopt(self) {
-        let _ = CONNECTION.set(self);
+        CONNECTION.set(self);
     }
 
     /// The connection's flags, each with a leading space. `service` narrows a read of several services to one.
@@ -114,7 +119,8 @@ impl Connection {
         };
         let secret = self.secret_url.then(|| " --database-url '..'".to_owned());
         let url = self.url.as_ref().map(|url| format!(" --database-url {}", quote(url))).or(secret);
-        let profile = self.profile.iter().map(|profile| format!(" --profile {}", quote(profile)));
+        let fleet = self.fleet.as_ref().map(|fleet| format!(" --fleet {}", quote(fleet)));
+        let profile = self.profile.as_ref().map(|profile| format!(" --profile {}", quote(profile))).or(fleet);
         let schemas = schemas.into_iter().map(|schema| format!(" --schema {}", quote(schema)));
         url.into_iter().chain(profile).chain(schemas).collect()
     }
@@ -135,12 +141,19 @@ pub fn quote(word: &str) -> String {
 pub struct Command {
     words: String,
     service: Option<String>,
+    profile: Option<String>,
 }
 
 impl Command {
     /// `words` excludes the program name, the connection flags and the reason placeholder.
     pub fn new(words: impl Into<String>) -> Self {
-        Self { words: words.into(), service: None }
+        Self { words: words.into(), service: None, profile: None }
+    }
+
+    /// Narrows a command about a fleet to one of its profiles.
+    #[must_use]
+    pub fn in_profile<'p>(self, profile: impl Into<Option<&'p str>>) -> Self {
+        Self { profile: profile.into().map(str::to_owned), ..self }
     }
 
     /// Names the command's service, for reads that cover several.
@@ -155,9 +168,11 @@ impl Command {
         let words = self.words.as_str();
         let (before, given) = words.find(" --reason ").map_or((words, ""), |at| words.split_at(at));
         let alone = words.split(' ').next().is_some_and(|first| WITHOUT_DATABASE.contains(&first));
-        let connection = CONNECTION.get().filter(|_| !alone);
-        let connection = connection.map(|it| it.flags(self.service.as_deref())).unwrap_or_default();
-        let lacks_reason = change(words).is_some_and(|change| !GO_ON.contains(&change));
+        let mut connection = if alone { Connection::default() } else { CONNECTION.with_borrow(Clone::clone) };
+        connection.profile = self.profile.clone().or(connection.profile);
+        let connection = connection.flags(self.service.as_deref());
+        let lacks_reason =
+            !words.ends_with(" --dry-run") && change(words).is_some_and(|change| !GO_ON.contains(&change));
         let reason = if given.is_empty() && lacks_reason { " --reason '..'" } else { given };
         format!("{} {before}{connection}{reason}", program())
     }

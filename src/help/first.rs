@@ -33,7 +33,7 @@ const ALL: [(&str, &[&str]); 5] = [
     ),
     ("Put it right", &["dlq", "retry", "replay", "park", "unpark", "promote", "release", "undo"]),
     ("Sagas and rules", &["saga", "reconcile", "invariant", "finding"]),
-    ("Record and approval", &["operation", "audit", "policy"]),
+    ("Record and approval", &["operation", "audit", "report", "policy"]),
     ("Monitoring, automation, set-up", &["check", "metrics", "runbook", "doctor", "migrate", "config"]),
 ];
 

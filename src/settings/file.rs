@@ -15,6 +15,7 @@ use toml::de::{DeTable, DeValue};
 use super::classify::{Classification, ClassifyFile, JudgementFile, classify_problems, judgement_problems};
 use super::demo::{DEMO_PROFILES, demo_config_path};
 use super::env::Env;
+use super::fleet::{self, FleetFile};
 use super::invariant::{self, InvariantFile};
 use super::mask::printable;
 use super::origin::{Origin, Sourced};
@@ -38,6 +39,7 @@ pub(super) struct Configuration {
     pub shown: Option<String>,
     pub default_profile: Option<Sourced<String>>,
     pub profiles: BTreeMap<String, ProfileFile>,
+    pub fleets: BTreeMap<String, FleetFile>,
     pub redact_keys: Option<Sourced<Vec<String>>>,
     pub invariants: Vec<InvariantFile>,
     pub sagas: BTreeMap<String, SagaFile>,
@@ -61,6 +63,8 @@ struct ConfigurationFile {
     classify: Vec<ClassifyFile>,
     #[serde(default)]
     judgement: JudgementFile,
+    #[serde(default)]
+    fleet: BTreeMap<String, FleetFile>,
 }
 
 #[derive(Clone, Default, Deserialize)]
@@ -143,6 +147,7 @@ fn load_from(
     Some(Some(Configuration {
         default_profile: file.default_profile.map(|name| Sourced::new(name, in_file())),
         profiles: file.profile,
+        fleets: file.fleet,
         invariants: file.invariant,
         redact_keys: file.redact.and_then(|redact| redact.keys).map(|keys| Sourced::new(keys, in_file())),
         sagas: file.saga,
@@ -235,6 +240,7 @@ fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
             }
             ("invariant", DeValue::Array(sections)) => invariant::problems(sections, faults),
             ("saga", DeValue::Table(sagas)) => saga::problems(sagas, &profile_names(table), faults),
+            ("fleet", DeValue::Table(fleets)) => fleet::problems(fleets, &profile_names(table), faults),
             ("classify", _) => classify_problems(value, faults),
             ("judgement", DeValue::Table(keys)) => judgement_problems(keys, faults),
             ("redact", DeValue::Table(keys)) => key_problems::<RedactFile>(keys, "redact", faults),

@@ -17,6 +17,9 @@ pub struct SettingsFlags {
     /// Profile of the configuration file [env: WHIZBANG_PROFILE]
     #[arg(long, global = true, value_name = "NAME")]
     pub profile: Option<String>,
+    /// Ask all profiles of this fleet at once; a change prints its command for each
+    #[arg(long, global = true, value_name = "NAME")]
+    pub fleet: Option<String>,
     /// Schema of the service; reads take it repeatedly [env: WHIZBANG_SCHEMA]
     #[arg(long = "schema", global = true, value_name = "NAME")]
     pub schemas: Vec<String>,
@@ -45,6 +48,7 @@ impl SettingsFlags {
     pub fn printed(&self) -> Connection {
         Connection {
             profile: self.profile.clone(),
+            fleet: self.fleet.clone(),
             url: self.database_url.clone().filter(|url| redact_url(url) == *url),
             secret_url: self.database_url.is_some(),
             schemas: self.schemas.clone(),

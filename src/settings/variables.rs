@@ -37,6 +37,7 @@ pub const VARIABLES: &[Variable] = &[
     variable("WHIZBANG_TIMEOUT", "Limit of the whole command, such as 5m"),
     variable(ASKS_FOR_COMPLETIONS, "Shell that asks what can follow; the scripts for completions set it"),
     variable("WHIZBANG_COMPLETE_TIMEOUT", "Limit of what completions ask the database, by default 150ms"),
+    variable("WHIZBANG_QUICK_ROWS", "Rows that a report reads of a very large table, by default 200000"),
     variable("WHIZBANG_DEMO_DIR", "Folder of the demo"),
     variable("WHIZBANG_PG_BIN", "Folder of PostgreSQL's server programs, for the demo"),
     variable(

@@ -28,6 +28,7 @@
 //! The tables of a service in trouble are large, and their statistics may be old. A statement that runs often must not read one of
 //! them from end to end: ask for a value by a subquery rather than by `EXISTS`, give both ends of a range rather than a limit, and
 //! write `OFFSET 0` where the planner would otherwise begin at the wrong end. `tests/store/plans.rs` checks the plans.
+//! A report that has to scan can stop early in a very large table: see `service/parts.rs`.
 
 /// The text of a statement, by its path below `src/store`.
 macro_rules! sql {
@@ -43,6 +44,7 @@ pub mod service;
 pub use postgres::batch::Inline;
 pub use postgres::cancel::cancel;
 pub use postgres::change::{AuditedTx, Mode, Request};
+pub use postgres::depth::Depth;
 pub use postgres::progress::{Backend, Phase, Progress, Unfinished};
 pub use postgres::read::{Decoded, ReadTx, Unreadable};
 pub use postgres::session::{Limits, Store};

@@ -8,11 +8,12 @@ use indicatif::ProgressBar;
 
 use super::progress::Progress;
 use super::streams::Streams;
+use super::transcript::{Remark, Transcript};
 use super::visible::Visible;
 use crate::domain::printed::command;
-use crate::domain::tools::text::escape_terminal;
+use crate::domain::tools::text::{escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
-use crate::view::{Kind, Layout, Page, Summary, Writer, wrap};
+use crate::view::{Kind, Layout, Outline, Page, Recorded, Summary, Writer, wrap};
 
 pub struct Console {
     stdin: Box<dyn Read>,
@@ -28,6 +29,8 @@ pub struct Console {
     colour_notes: bool,
     /// The progress bar below the notes.
     drawn: ProgressBar,
+    /// If present, it gets everything, and nothing is printed.
+    transcript: Option<Transcript>,
 }
 
 impl Console {
@@ -45,7 +48,27 @@ impl Console {
             quiet,
             colour_notes,
             drawn: ProgressBar::hidden(),
+            transcript: None,
         }
+    }
+
+    /// A console that prints nothing and asks nothing. It keeps a transcript instead.
+    pub fn recording(layout: Layout, input: Vec<u8>) -> Self {
+        let streams = Streams {
+            stdin: Box::new(io::Cursor::new(input)),
+            stdout: Box::new(io::sink()),
+            stderr: Box::new(io::sink()),
+            stdin_is_terminal: false,
+            stdout_is_terminal: false,
+            stdout_columns: None,
+            stderr_is_terminal: false,
+            stderr_columns: None,
+        };
+        Self { transcript: Some(Transcript::default()), ..Self::new(streams, layout, false, false) }
+    }
+
+    pub fn into_transcript(self) -> Transcript {
+        self.transcript.unwrap_or_default()
     }
 
     pub fn layout(&self) -> &Layout {
@@ -76,11 +99,31 @@ impl Console {
 
     /// Begins a report on standard output.
     pub fn report<R>(&mut self, kind: &Kind<R>) -> Result<Writer<'_>> {
-        let shown = self.layout.shown(kind)?;
+        self.writer(kind.outline())
+    }
+
+    fn writer(&mut self, outline: Outline) -> Result<Writer<'_>> {
+        let shown = self.layout.choose(outline)?;
         let layout = self.layout.clone();
         let out: &mut dyn Write =
             if layout.is_for_people() { self.stdout.styled() } else { &mut self.stdout };
-        Ok(Writer::new(out, shown, layout))
+        let writer = Writer::new(out, shown, layout);
+        Ok(match &mut self.transcript {
+            Some(transcript) => writer.recording(&mut transcript.report),
+            None => writer,
+        })
+    }
+
+    pub fn emit_recorded(&mut self, report: Recorded) -> Result<()> {
+        let writer = self.writer(report.outline.clone())?;
+        report.write(writer).map_err(output_failure)
+    }
+
+    /// Says how to get the next page, if there is one. A recorded page has no cursor until it is merged.
+    pub fn offer_next(&mut self, page: &Page) {
+        if let (Some(cursor), None) = (&page.next, &self.transcript) {
+            self.note(&format!("more follow: --after '{cursor}'"));
+        }
     }
 
     /// Prints a whole report from memory.
@@ -100,24 +143,43 @@ impl Console {
 
     /// Prints text other than a report, such as SQL or completions, on standard output.
     pub fn print(&mut self, text: &str) -> Result<()> {
+        if self.transcript.is_some() {
+            return self.print_styled(&escape_lines(text));
+        }
         let out = &mut self.stdout;
         out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(output_failure)
     }
 
     /// Prints styled text without escaping it. Use this only for the program's own text.
     pub fn print_styled(&mut self, text: &str) -> Result<()> {
+        if let Some(transcript) = &mut self.transcript {
+            transcript.text.push_str(text);
+        }
         self.stdout.write_styled(text).map_err(output_failure)
     }
 
     /// A note on standard error; left out with `--quiet`.
     pub fn note(&mut self, text: &str) {
-        if !self.quiet {
-            self.line(Style::new(), "", text);
-        }
+        self.remark(Remark::Note, text);
+    }
+
+    /// A note that says what to run next.
+    pub fn suggest(&mut self, text: &str) {
+        self.remark(Remark::Suggestion, text);
     }
 
     pub fn warn(&mut self, text: &str) {
-        self.line(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
+        self.remark(Remark::Warning, text);
+    }
+
+    pub fn remark(&mut self, remark: Remark, text: &str) {
+        if let Some(transcript) = &mut self.transcript {
+            transcript.remarks.push((remark, text.to_owned()));
+        } else if remark == Remark::Warning {
+            self.line(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
+        } else if !self.quiet {
+            self.line(Style::new(), "", text);
+        }
     }
 
     /// Warns that the configuration file is being ignored, if there is a `fault`.

@@ -7,6 +7,7 @@ mod progress;
 mod prompt;
 mod screen;
 mod streams;
+mod transcript;
 mod visible;
 
 pub use console::{Console, is_closed_pipe, output_failure};
@@ -16,3 +17,4 @@ pub use progress::Progress;
 pub use prompt::{confirm, go_on, type_to_confirm};
 pub use screen::{Key, Line, Screen};
 pub use streams::Streams;
+pub use transcript::{Remark, Transcript};

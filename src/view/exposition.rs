@@ -38,11 +38,24 @@ pub struct Exposition {
     samples: Vec<String>,
     /// Labels of every sample, as text.
     common: Vec<String>,
+    /// Lines for people, above the samples.
+    pub comments: Vec<String>,
 }
 
 impl Exposition {
+    /// Adds the samples of another exposition of the same families.
+    pub fn append(&mut self, other: &Self) {
+        self.samples.iter_mut().zip(&other.samples).for_each(|(own, more)| own.push_str(more));
+        self.comments.extend_from_slice(&other.comments);
+    }
+
     pub fn of(families: &'static [Family]) -> Self {
-        Self { families, samples: vec![String::new(); families.len()], common: Vec::new() }
+        Self {
+            families,
+            samples: vec![String::new(); families.len()],
+            common: Vec::new(),
+            comments: Vec::new(),
+        }
     }
 
     /// Adds labels to every sample.
@@ -67,7 +80,8 @@ impl Exposition {
 
     /// Renders the metrics, omitting families without samples.
     pub fn text(&self) -> String {
-        let mut text = String::new();
+        let mut text: String =
+            self.comments.iter().map(|line| format!("# {}\n", escaped(line, false))).collect();
         for (family, samples) in self.families.iter().zip(&self.samples) {
             if !samples.is_empty() {
                 let behaviour = match family.behaviour {

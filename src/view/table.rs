@@ -11,6 +11,7 @@ use super::fit::{GAP, WidthRequest, fit, least, short_error, short_type, total, 
 use super::json;
 use super::kind::{Outline, Shape};
 use super::layout::Layout;
+use super::recorded::Recorded;
 use super::tone::Tone;
 use crate::domain::printed::program;
 use crate::domain::tools::duration;
@@ -67,8 +68,11 @@ fn shown(kind: &Outline, visible: &[usize], row: &[Cell], layout: &Layout) -> Ve
     if whole || !value.is_some_and(|value| brief.values.contains(&value)) {
         return visible.to_vec();
     }
-    let named =
-        |index: &usize| kind.columns[*index].per_service || brief.columns.contains(&kind.columns[*index].key);
+    let named = |index: &usize| {
+        kind.columns[*index].per_service
+            || kind.columns[*index].key == Recorded::PROFILE.key
+            || brief.columns.contains(&kind.columns[*index].key)
+    };
     visible.iter().copied().filter(named).collect()
 }
 

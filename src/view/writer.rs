@@ -8,7 +8,9 @@ use super::cell::Cell;
 use super::json::Object;
 use super::kind::Kind;
 use super::layout::{Format, Layout, Shown};
+use super::recorded::Recorded;
 use super::{delimited, table};
+use crate::domain::tools::cursor::{Cursor, Position};
 
 /// The `summary` object of a report.
 pub type Summary = Map<String, Value>;
@@ -30,11 +32,27 @@ pub struct Writer<'a> {
     /// Rows kept back because a table needs its widths first.
     kept: Vec<Vec<Cell>>,
     written: u64,
+    /// If present, it gets the report, and nothing is written.
+    recorded: Option<&'a mut Recorded>,
 }
 
 impl<'a> Writer<'a> {
     pub fn new(out: &'a mut dyn Write, shown: Shown, layout: Layout) -> Self {
-        Self { out, shown, layout, kept: Vec::new(), written: 0 }
+        Self { out, shown, layout, kept: Vec::new(), written: 0, recorded: None }
+    }
+
+    /// Keeps the report in `slot` instead of writing it.
+    #[must_use]
+    pub fn recording(self, slot: &'a mut Option<Recorded>) -> Self {
+        Self { recorded: Some(slot.insert(Recorded::new(self.shown.outline.clone()))), ..self }
+    }
+
+    /// States the place of the next row in its list, by which recorded lists are merged.
+    pub fn place<K: Position>(&mut self, key: &K, service: &str) {
+        if let Some(recorded) = &mut self.recorded {
+            recorded.places.push(Cursor::encode(key, service));
+            recorded.compare = |one, other| one.decode::<K>().ok().cmp(&other.decode().ok());
+        }
     }
 
     pub fn count(&self) -> u64 {
@@ -55,6 +73,10 @@ impl<'a> Writer<'a> {
         );
         let first = self.written == 0;
         self.written += 1;
+        if let Some(recorded) = &mut self.recorded {
+            recorded.rows.push(cells);
+            return Ok(());
+        }
         match self.layout.format {
             Format::Table => self.kept.push(cells),
             Format::Json => {
@@ -102,7 +124,16 @@ impl<'a> Writer<'a> {
     }
 
     pub fn finish(mut self, page: Option<&Page>, summary: &Summary) -> io::Result<()> {
+        if let Some(recorded) = &mut self.recorded {
+            (recorded.page, recorded.summary) = (page.cloned(), summary.clone());
+            return Ok(());
+        }
         match self.layout.format {
+            Format::Table
+                if self.written == 0 && summary.get("left_out").is_some_and(|parts| parts[0].is_string()) =>
+            {
+                writeln!(self.out, "Nothing found in the part that was read.")?;
+            }
             Format::Table => {
                 let rows = std::mem::take(&mut self.kept);
                 table::write(self.out, &self.shown.outline, &self.shown.visible, &rows, &self.layout)?;

@@ -41,6 +41,7 @@ const NO_REPORT: [&str; 12] = [
 /// THIRD are planned; AWAITS needs a second person; PURGED is a purge; SETTLED is done, and nothing of it is left; SAGA is stuck.
 const ARGUMENTS: &[(&str, &str)] = &[
     ("overview", ""),
+    ("report", "--amount total"),
     ("find", "ROW"),
     ("poison list", "--min-attempts 1"),
     ("poison histogram", "--by reason"),
@@ -237,9 +238,10 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             seen.insert(kind);
         }
     }
-    // The demo has its own tests.
+    // The demo and fleets have their own tests.
+    let elsewhere = ["demo-work", "fleet-groups", "fleet-commands", "message-journey"];
     let all: BTreeSet<&str> =
-        kinds().iter().map(|kind| kind.name).filter(|name| *name != "demo-work").collect();
+        kinds().iter().map(|kind| kind.name).filter(|name| !elsewhere.contains(name)).collect();
     assert_eq!(seen.iter().map(String::as_str).collect::<BTreeSet<_>>(), all, "every kind was seen");
 }
 

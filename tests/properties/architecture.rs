@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// What each module may name of the crate besides itself, from the ground up: a tower. `error` is for all.
-const MAY_KNOW: [(&str, &[&str]); 16] = [
+const MAY_KNOW: [(&str, &[&str]); 18] = [
     ("domain", &[]),
     ("error", &[]),
     ("input", &["domain"]),
@@ -17,17 +17,25 @@ const MAY_KNOW: [(&str, &[&str]); 16] = [
     ("flags", &["domain", "input", "settings", "ui"]),
     ("context", &["domain", "globals", "settings", "store", "ui", "view"]),
     ("changes", &["context", "domain", "flags", "input", "settings", "store", "ui", "view"]),
+    ("launch", &["context", "domain", "globals", "settings", "store", "ui"]),
+    ("fleet", &["context", "domain", "launch", "settings", "ui", "view"]),
     ("demo", &["domain", "settings", "store"]),
     (
         "commands",
         &[
-            "changes", "context", "demo", "domain", "flags", "globals", "input", "settings", "store", "ui",
-            "view",
+            "changes", "context", "demo", "domain", "flags", "fleet", "globals", "input", "settings",
+            "store", "ui", "view",
         ],
     ),
     ("help", &["domain", "ui", "view"]),
     ("cli", &["commands", "context", "domain", "globals", "help", "settings", "ui"]),
-    ("run", &["cli", "commands", "context", "domain", "globals", "help", "settings", "store", "ui", "view"]),
+    (
+        "run",
+        &[
+            "cli", "commands", "context", "domain", "fleet", "globals", "help", "launch", "settings", "ui",
+            "view",
+        ],
+    ),
 ];
 
 /// The modules of `store` that know where to connect to.

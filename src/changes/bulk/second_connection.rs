@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 
-use crate::changes::Verb;
 use crate::changes::any_verb::{AnyVerb, Terms};
 use crate::changes::locked::OnLocked;
 use crate::changes::warnings::Warnings;

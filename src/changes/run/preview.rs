@@ -1,13 +1,12 @@
 //! `--dry-run` and `--plan-only`: what a change would do and what it would need.
 
 use super::{Change, RESERVED_LATER, Strategy, expect, has_implied_count};
-use crate::changes::any_verb::AnyVerb;
 use crate::changes::assessment::Assessment;
 use crate::changes::bulk as chunks;
 use crate::changes::locked::OnLocked;
 use crate::changes::requirements::{DRY, approval};
 use crate::changes::trial::{self, Trial};
-use crate::changes::{Verb, report, second_person};
+use crate::changes::{report, second_person};
 use crate::context::Context;
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};

@@ -151,7 +151,7 @@ fn result(row: &Operation) -> String {
 }
 
 /// `5 replayed, 3 skipped`.
-fn counts(row: &Operation) -> String {
+pub(in crate::commands) fn counts(row: &Operation) -> String {
     if row.action == Action::Look.name() {
         return looks::count(&row.selection);
     }

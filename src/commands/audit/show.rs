@@ -73,7 +73,7 @@ impl Show {
             print_message_ids(context, &shown)?;
             return Ok(warn_of_unknown(context, ExitStatus::Ok, !shown.is_empty(), &unknown));
         }
-        let payload = Payload::new(context, self.raw)?;
+        let payload = Payload::for_record(&context.settings, self.raw);
         if self.raw {
             Self::exposed_messages(&shown).record(context, &self.look.why(&context.settings)).await;
         }

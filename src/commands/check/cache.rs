@@ -14,6 +14,7 @@ use crate::store::ReadTx;
 use crate::store::record::repairs;
 use crate::store::service::dead_letter_totals::{self, DeadLetterTotals};
 use crate::store::service::overview::{self, States};
+use crate::store::service::parts::Part;
 use crate::store::service::sagas;
 use crate::store::service::streams::{self, BlockedFilter, BlockedLanes};
 
@@ -60,6 +61,8 @@ impl CheckOptions {
 #[derive(Debug)]
 pub struct ServiceCache {
     pub options: CheckOptions,
+    /// The parts that were read instead of their whole tables.
+    pub parts: Vec<Part>,
     sagas: Cached<SagaCounts>,
     pub states: Cached<States>,
     pub circumstances: Cached<Circumstances>,
@@ -70,7 +73,15 @@ pub struct ServiceCache {
 impl ServiceCache {
     pub fn new(options: CheckOptions) -> Self {
         let (sagas, states, circumstances) = (Cached::Empty, Cached::Empty, Cached::Empty);
-        Self { options, sagas, states, circumstances, streams: Cached::Empty, dead_letters: Cached::Empty }
+        Self {
+            options,
+            parts: Vec::new(),
+            sagas,
+            states,
+            circumstances,
+            streams: Cached::Empty,
+            dead_letters: Cached::Empty,
+        }
     }
 
     pub(super) async fn sagas(&mut self, tx: &mut ReadTx<'_>) -> Result<&SagaCounts> {
@@ -109,9 +120,11 @@ impl ServiceCache {
     }
 
     async fn survey(&mut self, tx: &mut ReadTx<'_>) -> Result<BlockedLanes> {
+        // A part does not show that the rest hides nothing, and counting followers may scan all of it.
+        let whole = !self.parts.contains(&Part::Outbox);
         let hidden = self.states(tx).await?.iter().filter(|(_, counts)| counts.hidden > 0);
-        let hidden_in = Some(hidden.map(|(table, _)| *table).collect());
-        let (limit, count_followers) = (self.options.streams, self.options.followers);
+        let hidden_in = whole.then(|| hidden.map(|(table, _)| *table).collect());
+        let (limit, count_followers) = (self.options.streams, self.options.followers && whole);
         let filter = BlockedFilter { hidden_in, count_followers, ..BlockedFilter::default() };
         let circumstances = self.circumstances(tx).await?;
         streams::blocked(tx, &filter, None, circumstances, limit).await

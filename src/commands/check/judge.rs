@@ -63,6 +63,8 @@ fn read(chosen: &[&'static Probe], text: &str) -> Result<(&'static Measure, Rang
 
 /// The result of one check on one service.
 pub struct Finding {
+    /// Present in a fleet.
+    pub profile: Option<String>,
     pub service: String,
     pub name: &'static str,
     /// The state regardless of any acknowledgement.
@@ -77,6 +79,8 @@ pub struct Finding {
     pub failed: Option<ExitStatus>,
     /// The acknowledgement that currently silences this check.
     pub acknowledged: Option<(Acknowledgement, Acknowledged)>,
+    /// Whether only a part of a very large table was counted.
+    pub partial: bool,
 }
 
 impl Finding {
@@ -108,7 +112,61 @@ impl Finding {
         let state = measured.iter().map(Measured::state).max().unwrap_or_default();
         let state = if failed.is_some() { State::Unknown } else { state };
         let (service, name) = (service.to_owned(), probe.name);
-        Self { service, name, state, measured, message, command, need, failed, acknowledged: None }
+        Self {
+            profile: None,
+            service,
+            name,
+            state,
+            measured,
+            message,
+            command,
+            need,
+            failed,
+            acknowledged: None,
+            partial: false,
+        }
+    }
+
+    /// The finding for a database of a fleet that did not answer.
+    pub(super) fn of_failure(profile: &str, error: &Error, state: State) -> Self {
+        Self {
+            profile: Some(profile.to_owned()),
+            service: String::new(),
+            name: "connection",
+            state,
+            measured: Vec::new(),
+            message: error.with_causes(),
+            command: "doctor".to_owned(),
+            need: None,
+            failed: Some(error.status()),
+            acknowledged: None,
+            partial: false,
+        }
+    }
+
+    /// Judges the numbers again as lower bounds, because only a part of a table was counted.
+    pub(super) fn make_lower_bound(&mut self) {
+        self.partial = true;
+        if self.state == State::Ok {
+            self.need = None;
+        }
+        for measured in &mut self.measured {
+            measured.value = measured.value.number().map_or(Value::Unknown, Value::AtLeast);
+        }
+        self.state = self.measured.iter().map(Measured::state).max().unwrap_or_default();
+        self.message = at_least(&self.message);
+        if let Some(need) = &mut self.need {
+            need.text = at_least(&need.text);
+        }
+        if self.state == State::Unknown {
+            self.leave_undecided();
+        }
+    }
+
+    fn leave_undecided(&mut self) {
+        self.state = State::Unknown;
+        self.message = "not counted in full".to_owned();
+        self.command = "check --thorough".to_owned();
     }
 
     /// The state that counts toward the overall result. An acknowledged check counts as OK.
@@ -120,9 +178,23 @@ impl Finding {
     pub fn apply_acknowledgement(&mut self, latest: &[Acknowledgement], now: Instant) {
         let own = latest.iter().find(|one| one.parameters["check"] == self.name);
         let Some((one, known)) = own.and_then(|one| Some((one, recorded(one)?))) else { return };
-        if self.state > State::Ok && known.holds(now, self.state, &self.measured) {
+        if self.partial && self.state > State::Ok && now < known.until {
+            // Only the whole count shows whether it has become worse since.
+            self.leave_undecided();
+            self.need = None;
+            self.message.insert_str(0, "acknowledged, and ");
+        } else if self.state > State::Ok && known.holds(now, self.state, &self.measured) {
             self.acknowledged = Some((one.clone(), known));
         }
+    }
+}
+
+/// Marks a sentence as being about a part of the rows.
+fn at_least(text: &str) -> String {
+    match text.chars().next() {
+        Some('0'..='9') => format!("at least {text}"),
+        _ if text.starts_with("at least") => text.to_owned(),
+        _ => format!("{text} (of those read)"),
     }
 }
 

@@ -6,23 +6,54 @@ use serde_json::json;
 
 use super::judge::Finding;
 use crate::context::Context;
-use crate::domain::check::{Measured, Range, State, perfdata, plain};
+use crate::domain::check::{Measured, Range, State, Value, perfdata, plain};
 use crate::domain::printed::Command;
 use crate::error::{Error, ExitStatus, Result};
+use crate::fleet::Fleet;
 use crate::ui::Console;
-use crate::view::{Column, Field, Format, Kind, Rows, Shape, Summary};
+use crate::view::{Column, Field, Format, Kind, Recorded, Rows, Shape, Summary};
 
 /// Prints the findings and returns the exit code of the worst.
 pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {
-    let worst = findings.iter().map(Finding::counts_as).max().unwrap_or_default();
+    let worst = worst(&findings);
     if context.console.layout().format == Format::Table {
-        let text = text(context, worst, findings);
+        let text = text(context.store.scope().several(), worst, findings);
         context.console.print(&text)?;
     } else {
         let summary = summary(worst, &findings);
         context.emit(&KIND, &findings, &summary)?;
     }
     Ok(status(worst))
+}
+
+pub(super) fn report_fleet(fleet: &mut Fleet<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {
+    let worst = worst(&findings);
+    let layout = fleet.console.layout();
+    if layout.is_for_people() {
+        let text = text(layout.several_services, worst, findings);
+        fleet.console.print(&text)?;
+    } else {
+        let report = Recorded::by_profile(&KIND, &findings, |finding| finding.profile.as_deref());
+        fleet.emit_recorded(report, summary(worst, &findings))?;
+    }
+    Ok(status(worst))
+}
+
+pub(super) fn worst(findings: &[Finding]) -> State {
+    findings.iter().map(Finding::counts_as).max().unwrap_or_default()
+}
+
+pub(super) fn state_of(error: &Error, unreachable: State) -> State {
+    match error.status() {
+        ExitStatus::Unavailable | ExitStatus::Timeout => unreachable,
+        _ => State::Unknown,
+    }
+}
+
+/// The names that tell a finding from the same one of other services, each followed by `separator`.
+fn origin(finding: &Finding, several: bool, separator: char) -> String {
+    let service = Some(&finding.service).filter(|service| several && !service.is_empty());
+    finding.profile.iter().chain(service).map(|name| format!("{name}{separator}")).collect()
 }
 
 fn status(state: State) -> ExitStatus {
@@ -37,10 +68,7 @@ fn status(state: State) -> ExitStatus {
 /// Reports an error that prevented all checks: as `unreachable` for connection failures and timeouts, otherwise as
 /// UNKNOWN.
 pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> ExitStatus {
-    let state = match error.status() {
-        ExitStatus::Unavailable | ExitStatus::Timeout => unreachable,
-        _ => State::Unknown,
-    };
+    let state = state_of(error, unreachable);
     if console.layout().format == Format::Table {
         let hints: String = error.hints().iter().map(|hint| format!("{}\n", plain(hint))).collect();
         let text = format!("WHIZBANG {}: {}\n{hints}", state.name(), plain(&error.with_causes()));
@@ -52,8 +80,7 @@ pub fn unknown(console: &mut Console, error: &Error, unreachable: State) -> Exit
     status(state)
 }
 
-fn text(context: &Context<'_>, worst: State, mut findings: Vec<Finding>) -> String {
-    let several = context.store.scope().several();
+fn text(several: bool, worst: State, mut findings: Vec<Finding>) -> String {
     let numbers: Vec<Measured> = findings.iter().flat_map(|finding| labelled(finding, several)).collect();
     findings.sort_by_key(|finding| Reverse((finding.counts_as(), finding.state)));
     let lines: Vec<String> = findings.iter().map(|finding| format!("{}\n", line(finding, several))).collect();
@@ -70,11 +97,13 @@ fn text(context: &Context<'_>, worst: State, mut findings: Vec<Finding>) -> Stri
 
 /// A check's measurements, prefixed with the service if there are several services.
 fn labelled(finding: &Finding, several: bool) -> Vec<Measured> {
-    let label = |one: &Measured| match several {
-        true => format!("{}/{}", finding.service, one.label),
-        false => one.label.clone(),
+    let label = |one: &Measured| format!("{}{}", origin(finding, several, '/'), one.label);
+    // Performance data cannot say "at least", and a graph would show the size of the part as the count.
+    let known = |one: &Measured| match finding.partial {
+        true => Measured { value: Value::Unknown, ..one.clone() },
+        false => one.clone(),
     };
-    finding.measured.iter().map(|one| Measured { label: label(one), ..one.clone() }).collect()
+    finding.measured.iter().map(|one| Measured { label: label(one), ..known(one) }).collect()
 }
 
 /// `1 critical, 2 warning, 5 ok`.
@@ -105,7 +134,7 @@ fn line(finding: &Finding, several: bool) -> String {
 }
 
 fn describe(finding: &Finding, several: bool) -> String {
-    let service = if several { format!("{} ", plain(&finding.service)) } else { String::new() };
+    let service = plain(&origin(finding, several, ' '));
     let acknowledged = finding.acknowledged.as_ref().map(|(by, known)| {
         format!(" (acknowledged by {} until {}: {})", plain(&by.actor), known.until, plain(&by.reason))
     });
@@ -119,7 +148,7 @@ fn command_suffix(finding: &Finding) -> String {
 }
 
 fn command(finding: &Finding) -> String {
-    Command::new(&finding.command).of(finding.service.as_str()).line()
+    Command::new(&finding.command).of(finding.service.as_str()).in_profile(finding.profile.as_deref()).line()
 }
 
 fn summary(worst: State, findings: &[Finding]) -> Summary {

@@ -11,6 +11,7 @@ use crate::domain::check::State;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::record::checks;
+use crate::store::service::parts::{self, Part};
 use crate::store::{ReadTx, Store};
 
 /// The checks of one service.
@@ -49,6 +50,11 @@ pub(super) async fn run_checks(
             remaining: probes.iter().copied().collect(),
             finished: false,
         };
+        for part in [Part::Outbox, Part::DeadLetters] {
+            if probes.iter().any(|probe| probe.part() == Some(part)) && parts::narrow(tx, part).await {
+                round.cache.parts.push(part);
+            }
+        }
         round.prefetch(tx).await;
         round.run_remaining(tx, overrides).await;
         Ok(round)
@@ -83,7 +89,11 @@ impl Round {
             if reading.as_ref().is_ok_and(|reading| reading.values.is_empty()) {
                 continue;
             }
-            self.findings.push(Finding::new(&self.service, probe, overrides, reading));
+            let mut finding = Finding::new(&self.service, probe, overrides, reading);
+            if finding.failed.is_none() && probe.part().is_some_and(|part| self.cache.parts.contains(&part)) {
+                finding.make_lower_bound();
+            }
+            self.findings.push(finding);
             if tx.is_broken() {
                 return;
             }

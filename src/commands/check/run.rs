@@ -10,12 +10,15 @@ use super::cache::CheckOptions;
 use super::judge::{Finding, ThresholdOverrides, chosen};
 use super::probes::{PROBES, Probe};
 use super::{report, round};
+use crate::commands::depth;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::State;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
+use crate::fleet::{Answer, Fleet};
+use crate::store::Depth;
 
 #[derive(Args, Clone, Debug)]
 pub struct Check {
@@ -70,12 +73,55 @@ impl Check {
         let overrides = ThresholdOverrides::parse(&probes, &self.warning, &self.critical)?;
         context.console.layout().shown(&report::KIND)?;
         if let Some(ack_request) = self.acknowledge.ack_request(context)? {
+            context.store.set_depth(Depth::Complete);
             let finding = self.findings(context, &probes, &overrides).await?.pop();
             let finding = finding.ok_or_else(|| Error::bug("a check found nothing"))?;
             return ack_request.run(context, &finding).await;
         }
-        let findings = self.findings(context, &probes, &overrides).await?;
+        let findings = self.conclusive_findings(context, &probes, &overrides).await?;
         report::report(context, findings)
+    }
+
+    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
+        if self.acknowledge.name().is_some() {
+            return Err(fleet.needs_profile("check --ack"));
+        }
+        let probes = chosen(&self.names);
+        let overrides = ThresholdOverrides::parse(&probes, &self.warning, &self.critical)?;
+        let for_people = fleet.console.layout().is_for_people();
+        let answers = fleet.ask(async |context| {
+            depth::choose(context, for_people)?;
+            let findings = self.conclusive_findings(context, &probes, &overrides).await;
+            depth::warn(context);
+            findings
+        });
+        let mut findings = Vec::new();
+        for Answer { profile, value } in answers {
+            findings.extend(
+                value.into_iter().map(|finding| Finding { profile: Some(profile.clone()), ..finding }),
+            );
+        }
+        for (profile, error) in fleet.failures() {
+            findings.push(Finding::of_failure(profile, error, report::state_of(error, self.unreachable())));
+        }
+        fleet.pass_on_remarks();
+        report::report_fleet(fleet, findings)
+    }
+
+    /// Counts everything, unless a part of a very large table already decides the result.
+    async fn conclusive_findings(
+        &self,
+        context: &mut Context<'_>,
+        probes: &[&'static Probe],
+        overrides: &ThresholdOverrides,
+    ) -> Result<Vec<Finding>> {
+        let findings = self.findings(context, probes, overrides).await?;
+        // CRITICAL is the only result that the rows which were left out cannot change.
+        if report::worst(&findings) == State::Critical || context.store.left_out().is_empty() {
+            return Ok(findings);
+        }
+        context.store.set_depth(Depth::Complete);
+        self.findings(context, probes, overrides).await
     }
 
     async fn findings(

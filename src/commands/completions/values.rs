@@ -18,7 +18,7 @@ use crate::domain::scope::Scope;
 use crate::domain::tools::text::first_line;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::Result;
-use crate::settings::{Env, Settings, SettingsFlags, resolve, usable_profiles};
+use crate::settings::{Env, Settings, SettingsFlags, fleet_names, resolve, usable_profiles};
 use crate::store::record::audit::{self, Operation, OperationFilter};
 use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::service::{dead_letter_totals, dead_letters};
@@ -34,6 +34,7 @@ const MAX_CANDIDATES: i64 = 30;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ValueKind {
     Profiles,
+    Fleets,
     Services,
     Reasons,
     Invariants,
@@ -55,6 +56,7 @@ impl ValueKind {
         let is_id = argument.get_value_names().is_some_and(|names| names.iter().any(|name| name == "ID"));
         Some(match (command, argument.get_long()) {
             (_, Some("profile")) => Self::Profiles,
+            (_, Some("fleet")) => Self::Fleets,
             (_, Some("schema")) => Self::Services,
             (_, Some("failure-reason")) => Self::Reasons,
             (_, Some("invariant")) | ("invariant check", None) => Self::Invariants,
@@ -115,6 +117,9 @@ impl Completer {
             ValueKind::Profiles => {
                 Some(usable_profiles(&self.env).into_iter().map(|name| offer(name, "")).collect())
             }
+            ValueKind::Fleets => {
+                Some(fleet_names(&self.env).into_iter().map(|name| offer(name, "")).collect())
+            }
             ValueKind::Invariants => settings().map(|settings| invariants(&settings)),
             ValueKind::Sagas => settings().map(|settings| {
                 settings.sagas.shown().value.iter().map(|saga| offer(&saga.name, "")).collect()
@@ -161,7 +166,7 @@ async fn read(tx: &mut ReadTx<'_>, values: ValueKind) -> Result<Vec<CompletionCa
         ValueKind::OpenOperations | ValueKind::Operations => {
             operations(tx, values == ValueKind::Operations).await
         }
-        ValueKind::Profiles | ValueKind::Invariants | ValueKind::Sagas => Ok(Vec::new()),
+        ValueKind::Profiles | ValueKind::Fleets | ValueKind::Invariants | ValueKind::Sagas => Ok(Vec::new()),
     }
 }
 

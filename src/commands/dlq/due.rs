@@ -112,7 +112,7 @@ impl listing::List for DueLetters {
         if after.is_none() && instances::live(tx).await?.is_empty() {
             self.deserted.borrow_mut().insert(tx.capabilities().service.clone());
         }
-        if after.is_none() && tx.capabilities().reads("wh_dlq_probe_campaigns") {
+        if after.is_none() && tx.capabilities().reads("wh_dlq_probe_campaigns") && campaigns::any(tx).await? {
             let campaigns = campaigns::list(tx, CAMPAIGNS).await?.unwrap_or_default();
             let running = campaigns.iter().filter(|cohort| cohort.is_running()).count();
             self.campaigns.set(self.campaigns.get() + running);

@@ -1,5 +1,7 @@
 //! `whizbang dlq groups`: dead letters that died of the same error.
 
+pub mod fleet;
+
 use std::collections::BTreeMap;
 
 use clap::Args;
@@ -49,27 +51,7 @@ impl ByError {
         let typed = self.filter.typed(Some("--signature"));
         let without_verdict = self.filter.typed(Some("--verdict"));
         let filter = self.filter.filter(&context.settings)?;
-        if with_work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
-            return Err(Error::usage(
-                "--work goes with neither --status nor --generation: a work row has none",
-            ));
-        }
-        // Era B: every service of the database reads the same table, and each has work rows of its own.
-        let mut homes: BTreeMap<String, (Groups, Option<FailedByError>)> = BTreeMap::new();
-        context
-            .store
-            .read_each(async |tx| {
-                let home = tx.capabilities().dead_letter_home().to_owned();
-                if !homes.contains_key(&home) {
-                    let groups = dead_letter_groups::groups(tx, &filter, limit.into(), verdicts).await?;
-                    homes.insert(home.clone(), (groups, with_work.then(FailedByError::new)));
-                }
-                if let Some((_, Some(work))) = homes.get_mut(&home) {
-                    add_failed(work, tx, &filter).await?;
-                }
-                Ok(())
-            })
-            .await?;
+        let homes = fetch(context, &filter, limit.into(), with_work, verdicts).await?;
         context.adopt_server_clock();
         let (mut groups, mut total, mut shown, mut rows) = (0, 0, 0, Vec::new());
         let first =
@@ -93,7 +75,7 @@ impl ByError {
                 .note(&format!("{} more groups are not shown; --limit shows more", groups - shown));
         }
         if needs_you > 0 && shown == groups {
-            context.console.note(&match needs_you == total {
+            context.console.note(&match needs_you == total && context.store.left_out().is_empty() {
                 true => format!("all {total} wait for a decision"),
                 false => format!("of these {total} dead letters {needs_you} wait for a decision (NEEDS_YOU)"),
             });
@@ -123,6 +105,36 @@ impl ByError {
         }
         Ok(status)
     }
+}
+
+/// Reads the groups, by the schema that holds the dead letters.
+async fn fetch(
+    context: &mut Context<'_>,
+    filter: &DeadLetterFilter,
+    limit: i64,
+    with_work: bool,
+    verdicts: bool,
+) -> Result<BTreeMap<String, (Groups, Option<FailedByError>)>> {
+    if with_work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
+        return Err(Error::usage("--work goes with neither --status nor --generation: a work row has none"));
+    }
+    // Era B: every service of the database reads the same table, and each has work rows of its own.
+    let mut homes: BTreeMap<String, (Groups, Option<FailedByError>)> = BTreeMap::new();
+    context
+        .store
+        .read_each(async |tx| {
+            let home = tx.capabilities().dead_letter_home().to_owned();
+            if !homes.contains_key(&home) {
+                let groups = dead_letter_groups::groups(tx, filter, limit, verdicts).await?;
+                homes.insert(home.clone(), (groups, with_work.then(FailedByError::new)));
+            }
+            if let Some((_, Some(work))) = homes.get_mut(&home) {
+                add_failed(work, tx, filter).await?;
+            }
+            Ok(())
+        })
+        .await?;
+    Ok(homes)
 }
 
 /// Counts the failed work rows that match the conditions which dead letters and work rows have in common.
@@ -231,7 +243,7 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
             "whether the error is new: no generation came up later than the one it first came up under",
         )
         .spare()
-        .shows(|line| line.letters.as_ref().map(|group| group.is_new).into()),
+        .shows(|line| line.letters.as_ref().filter(|group| group.new_in.is_some()).map(|group| group.is_new).into()),
         Column::new(
             "new_in",
             "build of the service under which the error first came up, in all dead letters that are still there, whatever the filter",

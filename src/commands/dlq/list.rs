@@ -44,6 +44,10 @@ pub struct List {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        if self.fail_if_new.is_some() && context.fleet_member().is_some() {
+            return Err(Error::usage("`--fail-if-new` remembers the dead letters of one database")
+                .hint("use `--fail-if-found`, or run it with `--profile` and a file for each"));
+        }
         if self.fail_if_new.is_some() && (self.sort == TimeOrder::Oldest || self.page.after.is_some()) {
             return Err(Error::usage("`--fail-if-new` looks at the newest dead letters")
                 .hint("leave out `--sort` and `--after`; `--limit` has it look at more"));

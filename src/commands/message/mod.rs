@@ -1,5 +1,6 @@
 //! `whizbang message ..`: one message, wherever it is.
 
+pub mod journey;
 pub mod report;
 pub mod show;
 

@@ -28,9 +28,9 @@ const OF_OPERATION: usize = 50;
 pub struct Show {
     /// Messages, dead letters, events or operations; `-` reads them from standard input, one a line
     #[command(flatten)]
-    ids: IdArgs,
+    pub(super) ids: IdArgs,
     #[command(flatten)]
-    payload: PayloadFlags,
+    pub(super) payload: PayloadFlags,
 }
 
 /// What one service knows about a message.

@@ -4,16 +4,17 @@ use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
-use super::outage::offer;
 use crate::commands::check::Finding;
 use crate::commands::needs::{needs, not_applicable, unknown};
 use crate::commands::vitals::Vitals;
 use crate::domain::check::State;
+use crate::domain::failure_reason::FailureReason;
 use crate::domain::printed::{Command, command};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::duration::coarse;
 use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::domain::work_row::WorkState;
+use crate::store::service::parts::Part;
 use crate::view::{Layout, wrap};
 
 /// The width to use without a terminal.
@@ -35,7 +36,8 @@ struct Line {
     command: Option<Command>,
 }
 
-pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
+/// The top of the screen: what needs a person, and what is not known.
+fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
     let mut screen =
         Screen { text: String::new(), width: layout.width.unwrap_or(WIDTH), colour: layout.colour };
     let now = needs(&service.findings);
@@ -53,18 +55,40 @@ pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Lay
     });
     screen.section(URGENT, "ACT NOW", starved(service).into_iter().chain(now).collect());
     screen.section(SOON, "NOT KNOWN", unseen(unknown(&service.findings)));
+    screen
+}
+
+/// The short form, for a service that is one of a fleet.
+pub(super) fn brief(service: &Vitals, database: &str, layout: &Layout) -> String {
+    top(service, database, layout).text.replace("\n\n", "\n")
+}
+
+pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
+    let mut screen = top(service, database, layout);
     screen.section(CALM, "ACKNOWLEDGED", acknowledged(service, layout));
     screen.section(CALM, "CONTINUES BY ITSELF", by_itself(service, layout));
     screen.section(CALM, "NOT IN THIS DATABASE", unseen(not_applicable(&service.findings)));
     screen.tables(service, layout);
     screen.deaths(service, layout);
+    if !service.parts.is_empty() {
+        screen.line(SOON, "only a part was counted, so there may be more; --thorough counts everything");
+    }
     screen.text
 }
 
 /// Suggests replaying dead letters with transient errors once the outage is over.
+///
+/// It gives no number, because judging each dead letter would take dozens of round trips. The replay shows it.
 fn outage(service: &Vitals) -> Option<Line> {
-    let (text, command) = offer(service)?;
-    Some(Line { style: SOON, text, command: Some(command.of(service.service.as_str())) })
+    let totals = service.dead_letters.as_ref()?;
+    let mut reasons = FailureReason::OF_OUTAGES.into_iter().chain([FailureReason::MAX_ATTEMPTS_EXCEEDED]);
+    reasons.any(|reason| totals.undecided_of(reason) > 0).then(|| Line {
+        style: SOON,
+        text: "after an outage, put back the dead letters whose error is transient".to_owned(),
+        command: Some(
+            command!("replay --verdict retry --status undecided --follow").of(service.service.as_str()),
+        ),
+    })
 }
 
 /// The message that starves the inbox, but only once the `oldest` check also reports a long wait.
@@ -123,6 +147,7 @@ fn by_itself(service: &Vitals, layout: &Layout) -> Vec<Line> {
     let of = service.service.as_str();
     let mut lines = Vec::new();
     let mut line = |text: String, command: Command| {
+        let text = if service.parts.is_empty() { text } else { format!("at least {text}") };
         lines.push(Line { style: CALM, text, command: Some(command.of(of)) });
     };
     if !service.circumstances.as_ref().is_some_and(|circumstances| circumstances.anybody()) {
@@ -210,7 +235,9 @@ impl Screen {
             return;
         }
         let rows = WorkTable::ALL.map(|table| {
-            let count = |count: Option<i64>| count.unwrap_or_default().to_string();
+            let is_part = table == WorkTable::Outbox && service.parts.contains(&Part::Outbox);
+            let more = if is_part { "+" } else { "" };
+            let count = |count: Option<i64>| format!("{}{more}", count.unwrap_or_default());
             let oldest = service.oldest_waiting(table).and_then(|oldest| layout.now.since(oldest));
             let name = if table == WorkTable::Perspective { "projections" } else { table.name() };
             let cells = [
@@ -219,7 +246,10 @@ impl Screen {
                 count(service.rows(table, WorkState::Retrying)),
                 count(service.rows(table, WorkState::Parked)),
                 count(service.poison(table)),
-                oldest.map_or_else(|| "-".to_owned(), coarse),
+                oldest.map_or_else(
+                    || if is_part { "?" } else { "-" }.to_owned(),
+                    |age| format!("{}{more}", coarse(age)),
+                ),
             ];
             (name, cells)
         });
@@ -247,6 +277,10 @@ impl Screen {
         let text = match (most, last) {
             (_, None) => "no dead letters".to_owned(),
             (0, Some(last)) => format!("dead letters: none within a day, {last}"),
+            // The chart would show the hours that were not read as quiet.
+            (_, Some(last)) if service.parts.contains(&Part::DeadLetters) => {
+                format!("dead letters: at least {} within a day, {last}", hours.iter().sum::<i64>())
+            }
             (most, Some(last)) => {
                 let bars: String = hours.iter().map(|count| bar(*count, most)).collect();
                 format!("dead letters per hour, last day  {bars}  {last}")

@@ -265,6 +265,7 @@ fn runnable(run: &[String], program: &clap::Command) -> std::result::Result<(), 
     let connection = &globals.connection;
     let elsewhere = connection.database_url.is_some()
         || connection.profile.is_some()
+        || connection.fleet.is_some()
         || !connection.schemas.is_empty()
         || connection.all_schemas
         || connection.actor.is_some();
@@ -273,6 +274,9 @@ fn runnable(run: &[String], program: &clap::Command) -> std::result::Result<(), 
             "says which database, service or actor is meant: give that to the runbook, for all of its steps"
                 .to_owned(),
         );
+    }
+    if globals.output.quick {
+        return Err("has --quick, but later steps must not decide by a part of the rows".to_owned());
     }
     if globals.output.format != Format::Table {
         return Err("chooses a format: a runbook reads JSON, or with `output = \"text\"` what the command prints by itself".to_owned());

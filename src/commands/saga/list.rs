@@ -36,8 +36,8 @@ pub struct List {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions(context)?;
-        let mut collector = PageCollector::new(&self.page, "newest")?;
+        let definitions = self.sagas.to_list(context)?;
+        let mut collector = PageCollector::new(context, &self.page, "newest")?;
         let (since, until) = (bound("--since", self.since.clone())?, bound("--until", self.until.clone())?);
         let (mut matched, mut odd, mut undated) = (0_u64, 0_u64, 0_u64);
         let by_time = since.is_some() || until.is_some();

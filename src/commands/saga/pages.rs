@@ -5,6 +5,7 @@ use crate::context::Context;
 use crate::domain::printed::{command, quote};
 use crate::domain::tools::cursor::{Cursor, Position};
 use crate::error::{Error, Result};
+use crate::ui::output_failure;
 use crate::view::{Kind, Page, Summary};
 
 /// The sort key of a saga.
@@ -33,26 +34,28 @@ impl Position for Place {
 
 /// Collects the first rows after a cursor from an unordered stream. It holds at most two pages or 1,000 rows.
 pub struct PageCollector<R> {
-    after: Option<Place>,
+    after: Option<(Place, String)>,
+    /// See [`Context::cursor_prefix`].
+    prefix: String,
     limit: u64,
     rows: Vec<(Place, R)>,
 }
 
 impl<R> PageCollector<R> {
     /// Fails if the cursor belongs to an order other than `order`.
-    pub fn new(flags: &PageFlags, order: &str) -> Result<Self> {
+    pub fn new(context: &Context<'_>, flags: &PageFlags, order: &str) -> Result<Self> {
         let foreign =
             |message: String| Error::usage(message).hint("give the cursor that this same list printed");
         let after = flags.after.as_ref().map(Cursor::decode::<Place>).transpose();
-        let after = after.map_err(|error| foreign(error.to_string()))?.map(|(place, _)| place);
-        if after.as_ref().is_some_and(|place| place.order != order) {
+        let after = after.map_err(|error| foreign(error.to_string()))?;
+        if after.as_ref().is_some_and(|(place, _)| place.order != order) {
             return Err(foreign("the cursor belongs to another list".to_owned()));
         }
-        Ok(Self { after, limit: flags.limit, rows: Vec::new() })
+        Ok(Self { after, prefix: context.cursor_prefix(), limit: flags.limit, rows: Vec::new() })
     }
 
     pub fn take(&mut self, place: Place, row: R) {
-        if self.after.as_ref().is_some_and(|after| place <= *after) {
+        if self.after.as_ref().is_some_and(|(after, prefix)| (&place, &self.prefix) <= (after, prefix)) {
             return;
         }
         self.rows.push((place, row));
@@ -76,14 +79,20 @@ impl<R> PageCollector<R> {
         self.cut();
         let more = self.rows.len() == self.wanted();
         self.rows.truncate(self.wanted() - 1);
-        let next = self.rows.last().filter(|_| more).map(|(place, _)| Cursor::encode(place, "").to_string());
+        let next = self
+            .rows
+            .last()
+            .filter(|_| more)
+            .map(|(place, _)| Cursor::encode(place, &self.prefix).to_string());
         let page = Page { limit: self.limit, count: self.rows.len() as u64, next };
         let first = self.rows.first().map(|(place, _)| command!("saga show {}", quote(&place.saga_id)));
-        let rows: Vec<R> = self.rows.into_iter().map(|(_, row)| row).collect();
-        context.console.emit(kind, &rows, Some(&page), summary)?;
-        if let Some(cursor) = &page.next {
-            context.console.note(&format!("more follow: --after '{cursor}'"));
+        let mut writer = context.console.report(kind)?;
+        for (place, row) in &self.rows {
+            writer.place(place, &self.prefix);
+            writer.row(kind, row).map_err(output_failure)?;
         }
+        writer.finish(Some(&page), summary).map_err(output_failure)?;
+        context.console.offer_next(&page);
         if let Some(show) = first {
             context.next_step("to see what happened to the first of them", &show);
         }

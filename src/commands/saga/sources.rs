@@ -56,6 +56,19 @@ impl SagaFlags {
         definitions.dedup_by(|a, b| a.name == b.name);
         Ok(definitions)
     }
+
+    /// The definitions for a list. In a fleet it is normal that some services have other sagas, or none.
+    pub fn to_list(&self, context: &mut Context<'_>) -> Result<Vec<Definition>> {
+        if context.fleet_member().is_none() {
+            return self.definitions(context);
+        }
+        let mut known = context.settings.sagas.known("which sagas there are")?.value.clone();
+        known.retain(|definition| self.names.is_empty() || self.names.contains(&definition.name));
+        if known.is_empty() {
+            context.console.warn("not asked, because the configuration describes no such saga for it");
+        }
+        Ok(known)
+    }
 }
 
 /// Says on standard error that values could not be read.

@@ -43,8 +43,8 @@ struct Counts {
 
 impl Stuck {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions(context)?;
-        let mut collector = PageCollector::new(&self.page, "stuck")?;
+        let definitions = self.sagas.to_list(context)?;
+        let mut collector = PageCollector::new(context, &self.page, "stuck")?;
         let mut counts = Counts::default();
         let status = sources::each(context, &definitions, |definition, saga, now| {
             let judgement = definition.judge(&saga, now);

@@ -11,6 +11,7 @@ use super::panel::panel;
 use super::sample::{self, KIND, Sample, WORST};
 use super::view::{KeyAction, View};
 use crate::commands::check::CheckOptions;
+use crate::commands::depth;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::printed::command;
@@ -75,6 +76,7 @@ impl Watch {
     async fn stream(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&KIND)?;
         let (mut before, mut count) = (None::<Sample>, 0);
+        let mut warned = false;
         loop {
             let (sample, took) = self.fetch(context).await?;
             let sample = sample.after(before.as_ref());
@@ -82,6 +84,8 @@ impl Watch {
             line.row(&KIND, &sample).map_err(output_failure)?;
             line.finish(None, &sample::summary(1)).map_err(output_failure)?;
             before = Some(sample);
+            // The warning usually comes at the end, which an endless run never reaches.
+            warned = warned || (self.samples.is_none() && depth::warn(context));
             count += 1;
             if self.samples.is_some_and(|samples| count >= samples) {
                 return Ok(ExitStatus::Ok);

@@ -25,6 +25,11 @@ impl Bound {
         Ok(Self { text: text.trim().to_owned(), typed, at: OnceCell::new() })
     }
 
+    /// A bound that is resolved already.
+    pub fn at(time: Instant) -> Self {
+        Self { text: time.to_string(), typed: TypedTime::Ago(std::time::Duration::ZERO), at: time.into() }
+    }
+
     /// Resolves the bound on the first call and keeps the result, so that all pages and services agree.
     pub fn fix(&self, now: Instant) -> Instant {
         *self.at.get_or_init(|| self.typed.nearest(now))

@@ -12,3 +12,4 @@ pub mod json_path;
 pub mod numbered;
 pub mod text;
 pub mod time_input;
+pub mod window;

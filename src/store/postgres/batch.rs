@@ -14,6 +14,7 @@ use sqlx::{AssertSqlSafe, Either};
 use tracing::debug;
 use uuid::Uuid;
 
+use super::depth::Cut;
 use super::read::ReadTx;
 use crate::domain::tools::instant::Instant as Time;
 use crate::error::Result;
@@ -28,12 +29,18 @@ pub struct Inline {
     sql: &'static str,
     values: Vec<String>,
     sets: bool,
+    cut: Option<Cut>,
 }
 
 impl Inline {
     /// Starts a statement. Add its parameters in order.
     pub(in crate::store) fn new(sql: &'static str) -> Self {
-        Self { sql, values: Vec::new(), sets: false }
+        Self { sql, values: Vec::new(), sets: false, cut: None }
+    }
+
+    /// Stops the statement's scan at `cut`.
+    pub(in crate::store) fn up_to(self, cut: Option<Cut>) -> Self {
+        Self { cut, ..self }
     }
 
     /// Whether the statement is run for its result.
@@ -149,7 +156,7 @@ impl Inline {
             text.push_str(code);
             text.push('\n');
         }
-        text
+        self.cut.map(|cut| cut.apply(&text)).unwrap_or(text)
     }
 }
 

@@ -11,6 +11,8 @@ pub struct Capabilities {
     pub services: Vec<String>,
     /// Unqualified table names, with their columns for those tables where the program adapts to them.
     pub tables: BTreeMap<String, BTreeSet<String>>,
+    /// The rows of each table according to the statistics, which may be old.
+    pub estimated_rows: BTreeMap<String, i64>,
     /// Triggers and columns with defaults that affect inserts into the service's tables and that this program does not
     /// know.
     pub unknown: Vec<String>,

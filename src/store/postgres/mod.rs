@@ -5,6 +5,7 @@ pub(super) mod batch;
 pub(super) mod cancel;
 pub(super) mod change;
 pub mod connect;
+pub(super) mod depth;
 pub(super) mod failure;
 pub(super) mod found;
 pub(super) mod instant;

@@ -12,6 +12,7 @@ use uuid::Uuid;
 
 use super::ahead::Answers;
 use super::batch::Inline;
+use super::depth::{Bounds, Cut};
 use super::failure::failure;
 use super::found::Capabilities;
 use super::session::{Limits, settings};
@@ -45,6 +46,7 @@ pub struct ReadTx<'c> {
     pub(in crate::store) answers: Answers,
     /// A failure aborted the transaction.
     pub(in crate::store) broken: bool,
+    pub(in crate::store) bounds: Bounds,
 }
 
 /// A statement with its arguments; unnamed, so that it works behind a pooler in transaction mode.
@@ -53,6 +55,14 @@ pub(in crate::store) type Statement<'q> = Query<'q, Postgres, PgArguments>;
 /// Begins a statement from one of the `.sql` files.
 pub(in crate::store) fn statement<'q>(sql: &'static str) -> Statement<'q> {
     sqlx::query(sql).persistent(false)
+}
+
+/// Like [`statement`], but its scan stops at `cut`.
+pub(in crate::store) fn statement_up_to<'q>(sql: &'static str, cut: Option<Cut>) -> Statement<'q> {
+    match cut {
+        Some(cut) => sqlx::query(AssertSqlSafe(cut.apply(sql))).persistent(false),
+        None => statement(sql),
+    }
 }
 
 /// Reads a domain type from the columns of the same names; the domain itself does not know the database.

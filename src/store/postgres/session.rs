@@ -11,6 +11,7 @@ use sqlx::{AssertSqlSafe, Connection, FromRow};
 
 use super::ahead::Answers;
 use super::batch::Inline;
+use super::depth::{Bounds, Depth};
 use super::failure::failure;
 use super::found::Capabilities;
 use super::names::quoted;
@@ -67,6 +68,7 @@ pub struct Store {
     connection: Option<PgConnection>,
     server_now: Option<Instant>,
     trust: Trust,
+    bounds: Bounds,
     /// The unknown schema objects that transactions have found so far.
     unknown: BTreeSet<String>,
 }
@@ -100,6 +102,7 @@ impl Store {
             connection: None,
             server_now: None,
             trust: Trust::default(),
+            bounds: Bounds::default(),
             unknown: BTreeSet::new(),
         }
     }
@@ -126,6 +129,16 @@ impl Store {
     /// The objects that this program does not know in the schemas used so far.
     pub fn unknown(&self) -> &BTreeSet<String> {
         &self.unknown
+    }
+
+    /// Sets how much of very large tables is read from now on, and forgets what was left out before.
+    pub fn set_depth(&mut self, depth: Depth) {
+        self.bounds = Bounds::new(depth);
+    }
+
+    /// What bounded reads have left out so far.
+    pub fn left_out(&self) -> Vec<String> {
+        self.bounds.left_out()
     }
 
     pub fn progress(&self) -> Progress {
@@ -162,6 +175,11 @@ impl Store {
     /// The server's clock at the start of the last transaction.
     pub fn server_now(&self) -> Option<Instant> {
         self.server_now
+    }
+
+    /// Sets the `statement_timeout` of all later transactions.
+    pub fn limit_statements(&mut self, limit: Duration) {
+        self.limits.statement = limit;
     }
 
     pub fn limits(&self) -> Limits {
@@ -204,6 +222,7 @@ impl Store {
         access: Access,
     ) -> Result<ReadTx<'_>> {
         let limits = self.limits;
+        let bounds = if access == Access::Read { self.bounds.clone() } else { Bounds::default() };
         let progress = self.progress.clone();
         self.connection().await?;
         let Self { connection: Some(connection), server_now, unknown, probe, .. } = self else {
@@ -217,8 +236,15 @@ impl Store {
         let (now, backend, capabilities) = learn(connection, begin, *probe, schema).await?;
         unknown.extend(capabilities.unknown.iter().cloned());
         let settings = settings(&capabilities, limits);
-        let mut tx =
-            ReadTx { settings, connection, capabilities, now, answers: Answers::default(), broken: false };
+        let mut tx = ReadTx {
+            settings,
+            connection,
+            capabilities,
+            now,
+            answers: Answers::default(),
+            broken: false,
+            bounds,
+        };
         if access == Access::Write {
             tx.settle().await?;
         }

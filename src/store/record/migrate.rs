@@ -20,6 +20,7 @@ use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::ahead::Answers;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::depth::Bounds;
 use crate::store::postgres::failure::failure;
 use crate::store::postgres::read::{ReadTx, statement};
 use crate::store::postgres::session::{self, Store};
@@ -244,6 +245,7 @@ impl Store {
         lock(&mut transaction).await?;
         let settings = session::settings(&capabilities, limits);
         let mut tx = ReadTx {
+            bounds: Bounds::default(),
             settings,
             connection: &mut transaction,
             capabilities,
@@ -271,6 +273,7 @@ impl Store {
         let (now, _, capabilities) = session::learn(&mut transaction, "", PROBE, service).await?;
         let settings = session::settings(&capabilities, limits);
         let mut read = ReadTx {
+            bounds: Bounds::default(),
             settings,
             connection: &mut transaction,
             capabilities,

@@ -4,12 +4,13 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
 use super::filters::on_inbox;
+use super::parts::{self, Part};
 use crate::domain::backoff;
 use crate::domain::histogram::ahead_bounds;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::{ReadTx, statement_up_to};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WaitReason {
@@ -44,7 +45,9 @@ pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
         .filter_map(|tries| i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok())
         .collect();
-    let scheduled = statement(sql).bind(delays).bind(ahead_bounds(tx.now()));
+    parts::narrow(tx, Part::Scheduled).await;
+    let scheduled =
+        statement_up_to(sql, parts::cut(tx, Part::Scheduled)).bind(delays).bind(ahead_bounds(tx.now()));
     tx.rows("count the scheduled rows", scheduled).await
 }
 

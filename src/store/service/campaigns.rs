@@ -6,9 +6,10 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
+use super::parts::{self, Part};
 use crate::domain::campaign::{Campaign, CampaignVerdict, Cohort};
 use crate::error::{Error, Result};
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::{ReadTx, statement, statement_up_to};
 
 const CAMPAIGNS: &str = "wh_dlq_probe_campaigns";
 /// How many characters of an error text to read.
@@ -53,7 +54,10 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
     if !known(tx) {
         return Ok(None);
     }
-    let list = statement(sql!("service/campaigns/list.sql")).bind(limit).bind(ERROR_TEXT);
+    parts::narrow(tx, Part::DeadLetters).await;
+    let list = statement_up_to(sql!("service/campaigns/list.sql"), parts::cut(tx, Part::DeadLetters))
+        .bind(limit)
+        .bind(ERROR_TEXT);
     tx.rows("list the service's campaigns", list).await.map(Some)
 }
 
@@ -104,4 +108,11 @@ fn missing(service: &str) -> Error {
         "service '{service}' cannot release held dead letters together: Whizbang can since September 2026"
     ))
     .hint("upgrade the service's Whizbang library, or put them back by a replay with `--status held` and a filter")
+}
+
+/// Whether the service has recorded any campaign. Unlike [`list`], this reads no dead letters.
+pub async fn any(tx: &mut ReadTx<'_>) -> Result<bool> {
+    let (found,): (bool,) =
+        tx.row("look for campaigns", statement(sql!("service/campaigns/any.sql"))).await?;
+    Ok(found)
 }

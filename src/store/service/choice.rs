@@ -163,6 +163,7 @@ fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
     };
     Capabilities {
         unknown: relations.iter().filter(home).flat_map(Relation::unknown).collect(),
+        estimated_rows: relations.iter().filter(home).map(|one| (one.relation.clone(), one.rows)).collect(),
         service: chosen.unwrap_or_default().to_owned(),
         services: services.iter().map(|&schema| schema.to_owned()).collect(),
         tables,
@@ -221,6 +222,8 @@ struct Relation {
     /// The columns that have a default or are NOT NULL.
     filled: BTreeSet<String>,
     triggers: Vec<String>,
+    /// An estimate.
+    rows: i64,
 }
 
 impl Relation {
@@ -248,6 +251,7 @@ impl FromRow<'_, PgRow> for Relation {
             triggers: row.try_get::<Option<_>, _>("triggers")?.unwrap_or_default(),
             schema: bare.map_or_else(|| schema.to_owned(), |bare| bare.replace("\"\"", "\"")),
             relation: row.try_get("relation")?,
+            rows: row.try_get::<Option<f32>, _>("reltuples")?.unwrap_or_default() as i64,
             usable: row.try_get("usable")?,
             readable: row.try_get("readable")?,
         })
@@ -269,6 +273,7 @@ mod tests {
             columns: BTreeSet::new(),
             filled: BTreeSet::new(),
             triggers: Vec::new(),
+            rows: 0,
         }
     }
 

@@ -5,6 +5,7 @@ use sqlx::FromRow;
 use super::dead_letters::ERROR_TEXT;
 use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged;
+use super::parts::{self, Part};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
 use crate::domain::recovery_policy::recoveries;
@@ -72,6 +73,7 @@ pub async fn count(
 ) -> Result<()> {
     const DOING: &str = "count the dead letters";
     tx.capabilities().require_dead_letters()?;
+    parts::narrow_dead_letters(tx, filter).await?;
     let with_errors = by == CountBy::Error;
     let sql = on_dead_letters!("service/dead_letters/needs_you.sql", "service/dead_letters/histogram.sql");
     // The inline query cannot serve error texts, which are too many to buffer, or ages, which need bucket bounds.
@@ -86,6 +88,7 @@ pub async fn count(
             Some(limit) => count.int(limit),
             None => count.nulls(1),
         };
+        let count = count.up_to(parts::cut(tx, Part::DeadLetters));
         let [rows] = tx.batch(DOING, [count]).await?;
         read(DOING, &rows)?.into_iter().for_each(take);
         return Ok(());

@@ -11,6 +11,7 @@ use uuid::Uuid;
 use super::dead_letters::ERROR_TEXT;
 use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::{self, Admitted};
+use super::parts::{self, Part};
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::judgement::Verdict;
 use crate::domain::recovery_policy::recoveries;
@@ -30,7 +31,7 @@ pub struct Group {
     pub streams: i64,
     pub oldest: Instant,
     pub newest: Instant,
-    /// The generation in which the error first appeared, ignoring the filter.
+    /// The generation in which the error first appeared, ignoring the filter. `None` if that was not looked for.
     pub new_in: Option<String>,
     /// Whether `new_in` is the latest generation.
     pub is_new: bool,
@@ -127,15 +128,24 @@ pub async fn groups(
     with_verdicts: bool,
 ) -> Result<Groups> {
     tx.capabilities().require_dead_letters()?;
+    let is_cut = parts::narrow_dead_letters(tx, filter).await?;
+    // Finding where an error first appeared takes all dead letters, however few pass the filter.
+    let only_passing = is_cut || (filter.narrows() && parts::bound(tx, Part::DeadLetters).is_some());
     let (admitted, mut verdicts) = judged::dead_letters(tx, filter, with_verdicts).await?;
     let mut known: HashMap<Option<ErrorSignature>, FirstAppearance> = HashMap::new();
     // A text is returned once for each generation it appeared in.
     let mut numbers: BTreeMap<i64, i32> = BTreeMap::new();
     // The filter may exclude an error's first appearance, so search all dead letters that could have the error.
-    let types = types_that_pass(tx, filter, &admitted).await?;
+    let types = if only_passing { None } else { types_that_pass(tx, filter, &admitted).await? };
     let narrowed = types.is_some();
     let mut generations: BTreeMap<String, Instant> = BTreeMap::new();
-    let firsts = statement(sql!("service/dead_letters/firsts.sql")).bind(ERROR_TEXT).bind(types);
+    let firsts = if only_passing {
+        parts::leave_out(tx, "which errors are new");
+        let sql = on_dead_letters!("service/dead_letters/firsts_passing.sql");
+        filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx)).bind(ERROR_TEXT)
+    } else {
+        statement(sql!("service/dead_letters/firsts.sql")).bind(ERROR_TEXT).bind(types)
+    };
     tx.each("look at the errors", firsts, |row: TextRow| {
         let first = generations.entry(row.generation.clone()).or_insert(row.first_at);
         *first = row.first_at.min(*first);
@@ -177,7 +187,7 @@ pub async fn groups(
     for row in tx.rows::<GroupRow>("group the dead letters", groups).await? {
         (found.group_count, found.total) = (row.groups, row.total);
         let signature = row.number.and_then(|number| by_number.get(&number).copied());
-        let new_in = known.get(&signature).map(|group| group.new_in.clone());
+        let new_in = known.get(&signature).filter(|_| !only_passing).map(|group| group.new_in.clone());
         found.groups.push(Group {
             signature,
             count: row.count,

@@ -6,6 +6,7 @@ use std::time::Duration;
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
+use super::parts::{self, Part};
 use crate::domain::dead_letter::{Next, RecoveryRules};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
@@ -67,7 +68,7 @@ pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Inline {
         Some(within) => count.interval(within),
         None => count.nulls(1),
     };
-    count.flag(by_hour)
+    count.flag(by_hour).up_to(parts::cut(tx, Part::DeadLetters))
 }
 
 impl DeadLetterTotals {
@@ -149,7 +150,7 @@ pub fn unrecovered(rules: RecoveryRules) -> Vec<RecoveryStatus> {
 }
 
 /// The same condition as in `service/dead_letters/passing.sql`.
-pub fn is_undecided(next: Next) -> bool {
+fn is_undecided(next: Next) -> bool {
     !matches!(next, Next::Held | Next::GivenUp | Next::InQueue | Next::Done)
 }
 

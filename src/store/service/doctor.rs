@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use super::parts::{self, Part};
 use crate::domain::index_advice::{Index, RecommendedIndex, WANTED};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::{ReadTx, statement, statement_up_to};
 
 /// The server and the session.
 #[derive(Clone, Debug, FromRow)]
@@ -170,11 +171,14 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     tx.row("look for inbox rows without a state row", find).await.map(Some)
 }
 
-/// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no positions.
+/// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no positions, or if
+/// only a part was read and it has none, which proves nothing.
 pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
     if !tx.capabilities().column("wh_outbox", "emission_position") {
         return Ok(None);
     }
-    let find = statement(sql!("service/doctor/unplaced_outbox.sql"));
-    tx.row("look for outbox rows without a position", find).await.map(Some)
+    let is_part = parts::narrow(tx, Part::Outbox).await;
+    let find = statement_up_to(sql!("service/doctor/unplaced_outbox.sql"), parts::cut(tx, Part::Outbox));
+    let found: OddRows = tx.row("look for outbox rows without a position", find).await?;
+    Ok((found.count > 0 || !is_part).then_some(found))
 }

@@ -5,8 +5,10 @@ use uuid::Uuid;
 use super::dead_letters::ERROR_TEXT;
 use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::Admitted;
+use super::parts;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::filter::DeadLetterFilter;
+use crate::domain::status::RecoveryStatus;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, columns};
@@ -29,6 +31,13 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<(DuePlace, Decoded<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
+    let mut open = filter.clone();
+    if open.statuses.is_empty() {
+        open.statuses = vec![RecoveryStatus::PENDING, RecoveryStatus::RECOVERING];
+    }
+    if parts::narrow_dead_letters(tx, &open).await? {
+        parts::leave_out(tx, "older dead letters that may be due sooner, or overdue,");
+    }
     let list = filters::dead_letters(
         on_dead_letters!("service/dead_letters/due.sql"),
         filter,

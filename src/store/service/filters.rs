@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use sqlx::types::Json;
 
 use super::judged::Admitted;
+use super::parts::{self, Part};
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::status::RecoveryStatus;
@@ -14,7 +15,8 @@ use crate::domain::tools::glob::Glob;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
 use crate::store::postgres::batch::Inline;
-use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::postgres::depth::Cut;
+use crate::store::postgres::read::{ReadTx, Statement, statement_up_to};
 
 /// Builds a statement on the filtered dead letters from one or more files. Its own parameters start at $18.
 macro_rules! on_dead_letters {
@@ -111,11 +113,12 @@ pub(in crate::store) struct FilterContext {
     /// The server's clock.
     now: Instant,
     recovery: RecoveryRules,
+    cut: Option<Cut>,
 }
 
 impl FilterContext {
     pub(in crate::store) fn by(tx: &ReadTx<'_>) -> Self {
-        Self { now: tx.now(), recovery: tx.capabilities().recovery() }
+        Self { now: tx.now(), recovery: tx.capabilities().recovery(), cut: parts::cut(tx, Part::DeadLetters) }
     }
 
     /// The number that passing.sql takes for a status.
@@ -135,7 +138,7 @@ pub(in crate::store) fn dead_letters(
     admitted: &Admitted,
     seen: FilterContext,
 ) -> Statement<'static> {
-    messages(sql, &filter.messages, seen.now)
+    messages(sql, &filter.messages, seen.now, seen.cut)
         .bind(any(filter.tables.iter().map(|table| table.wh_name()).collect()))
         .bind(any(filter.statuses.iter().map(|status| seen.number(*status)).collect()))
         .bind(any(filter.generations.clone()))
@@ -149,7 +152,18 @@ pub(in crate::store) fn work_rows(
     admitted: &Admitted,
     now: Instant,
 ) -> Statement<'static> {
-    messages(sql, &filter.messages, now)
+    work_rows_up_to(sql, filter, admitted, now, None)
+}
+
+/// Like [`work_rows`], but the scan of the outbox stops at `cut`.
+pub(super) fn work_rows_up_to(
+    sql: &'static str,
+    filter: &WorkFilter,
+    admitted: &Admitted,
+    now: Instant,
+    cut: Option<Cut>,
+) -> Statement<'static> {
+    messages(sql, &filter.messages, now, cut)
         .bind(any(filter.tables.iter().map(|table| table.wh_name()).collect()))
         .bind(likes(&filter.handlers))
         .bind(filter.failed_only)
@@ -167,8 +181,8 @@ pub(super) fn often_tried_work_rows(sql: &'static str, filter: &WorkFilter) -> O
     Some(Inline::new(sql).nulls(7).int(least).nulls(9))
 }
 
-fn messages(sql: &'static str, filter: &MessageFilter, now: Instant) -> Statement<'static> {
-    statement(sql)
+fn messages(sql: &'static str, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement<'static> {
+    statement_up_to(sql, cut)
         .bind(any(filter.failure_reasons.iter().map(|reason| reason.as_i32()).collect()))
         .bind(likes(&filter.message_types))
         .bind(likes(&filter.destinations))

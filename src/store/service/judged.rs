@@ -13,6 +13,7 @@ use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
 use super::filters::{self, FilterContext, on_dead_letters, on_work_rows};
+use super::parts::{self, Part};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
@@ -199,7 +200,8 @@ pub(in crate::store) async fn dead_letters(
 /// Judges the work rows that pass the rest of the filter.
 pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter) -> Result<Admitted> {
     let now = tx.now();
-    let cases = |sql, keys: Admitted| filters::work_rows(sql, filter, &keys, now);
+    let cut = parts::cut(tx, Part::Outbox);
+    let cases = |sql, keys: Admitted| filters::work_rows_up_to(sql, filter, &keys, now, cut);
     let all = cases(on_work_rows!(tx.capabilities(), "service/judged/work_rows.sql"), Admitted::ANY);
     let [which, once] = [
         on_work_rows!(tx.capabilities(), "service/judged/which_work_rows.sql"),

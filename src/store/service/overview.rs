@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 
 use super::filters::on_inbox;
+use super::parts::{self, Part};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkState;
@@ -70,7 +71,9 @@ pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Inline; 3] {
                 concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/overview/counts.sql"))
             }
         };
-        Inline::new(sql).int(min_attempts)
+        Inline::new(sql)
+            .int(min_attempts)
+            .up_to(parts::cut(tx, Part::Outbox).filter(|_| table == WorkTable::Outbox))
     };
     WorkTable::ALL.map(count)
 }

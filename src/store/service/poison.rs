@@ -7,6 +7,7 @@ use uuid::Uuid;
 use super::dead_letters::ERROR_TEXT;
 use super::filters::{self, on_work_rows};
 use super::judged::{self, Admitted};
+use super::parts::{self, Part};
 use super::work_rows;
 use crate::domain::filter::WorkFilter;
 use crate::domain::histogram::age_bounds;
@@ -15,7 +16,11 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
+use crate::store::postgres::depth::Cut;
 use crate::store::postgres::read::{Decoded, ReadTx, read_keyed};
+
+/// An index finds the rows with more attempts than this.
+const INDEXED_ABOVE: i32 = 5;
 
 /// Which candidates to list, and in what order.
 #[derive(Clone, Copy, Debug)]
@@ -64,20 +69,27 @@ pub async fn list(
         on_work_rows!(tx.capabilities(), "service/poison/list_by_time.sql")
     };
     let doing = "list the poison candidates";
+    let cut = match candidates.filter.messages.attempts.least {
+        Some(least) if least > INDEXED_ABOVE => None,
+        // A part holds the oldest rows.
+        _ if candidates.order == CandidateOrder::Newest => None,
+        _ if candidates.filter.failed_only => narrow(tx, candidates.filter, Part::Failed).await,
+        _ => narrow(tx, candidates.filter, Part::Outbox).await,
+    };
     if by_attempts
         && !candidates.judged
         && after.is_none()
         && let Ok(limit) = i32::try_from(limit)
         && let Some(first) = filters::often_tried_work_rows(sql, candidates.filter)
     {
-        let [rows] = tx.batch(doing, [first.nulls(3).int(limit).int(ERROR_TEXT)]).await?;
+        let [rows] = tx.batch(doing, [first.up_to(cut).nulls(3).int(limit).int(ERROR_TEXT)]).await?;
         return read_keyed(doing, "message_id", &rows);
     }
     let admitted = match candidates.judged {
         true => judged::work_rows(tx, candidates.filter).await?,
         false => Admitted::ANY,
     };
-    let list = filters::work_rows(sql, candidates.filter, &admitted, tx.now())
+    let list = filters::work_rows_up_to(sql, candidates.filter, &admitted, tx.now(), cut)
         .bind(after.map(|after| after.created_at))
         .bind(after.map(|after| after.message_id))
         .bind(after.map(|after| after.inclusive.iter().map(|table| table.wh_name()).collect::<Vec<_>>()))
@@ -89,6 +101,15 @@ pub async fn list(
         list.bind(candidates.order == CandidateOrder::Newest)
     };
     tx.keyed(doing, "message_id", list).await
+}
+
+/// Narrows a very large outbox, unless the filter excludes it or names streams.
+async fn narrow(tx: &mut ReadTx<'_>, filter: &WorkFilter, part: Part) -> Option<Cut> {
+    let has_outbox = filter.tables.is_empty() || filter.tables.contains(&WorkTable::Outbox);
+    if has_outbox && filter.messages.stream_ids.is_empty() {
+        parts::narrow(tx, part).await;
+    }
+    parts::cut(tx, part)
 }
 
 impl FromRow<'_, PgRow> for CandidateKey {
@@ -155,8 +176,9 @@ pub async fn count(
     mut take: impl FnMut(Counted),
 ) -> Result<()> {
     let sql = on_work_rows!(tx.capabilities(), "service/poison/histogram.sql");
+    let cut = narrow(tx, filter, Part::Failed).await;
     let admitted = judged::work_rows(tx, filter).await?;
-    let count = filters::work_rows(sql, filter, &admitted, tx.now())
+    let count = filters::work_rows_up_to(sql, filter, &admitted, tx.now(), cut)
         .bind(by.word())
         .bind(age_bounds(tx.now()))
         .bind(by == CountBy::Error)

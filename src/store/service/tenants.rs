@@ -6,7 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::filters::{self, FilterContext, on_dead_letters};
-use super::judged;
+use super::{judged, parts};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::Group;
 use crate::domain::tools::instant::Instant;
@@ -30,6 +30,7 @@ pub async fn count(
     mut take: impl FnMut(Group),
 ) -> Result<()> {
     tx.capabilities().require_dead_letters()?;
+    parts::narrow_dead_letters(tx, filter).await?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
     let sql = on_dead_letters!("service/dead_letters/tenants.sql");
     let count = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx)).bind(None::<Vec<Uuid>>);

@@ -20,6 +20,7 @@ use std::pin::Pin;
 use super::cache::{CheckOptions, SagaCounts, ServiceCache};
 use crate::domain::check::{Unit, Value};
 use crate::error::Result;
+use crate::store::service::parts::Part;
 use crate::store::{Inline, ReadTx};
 
 /// Every check, in the order in which they are run and shown.
@@ -48,6 +49,17 @@ pub(super) struct Probe {
     pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Inline>,
     /// Returns one value per measure, in the same order.
     pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> ProbeFuture<'l>,
+}
+
+impl Probe {
+    /// What the check reads of a very large table. Its numbers can only grow with the rest.
+    pub fn part(&self) -> Option<Part> {
+        match self.name {
+            "dead-letters" => Some(Part::DeadLetters),
+            "oldest" | "poison" | "blocked-streams" | "backlog" => Some(Part::Outbox),
+            _ => None,
+        }
+    }
 }
 
 pub(super) type ProbeFuture<'l> = Pin<Box<dyn Future<Output = Result<Reading>> + 'l>>;

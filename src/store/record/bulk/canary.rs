@@ -63,7 +63,7 @@ pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<
 }
 
 impl Store {
-    /// Runs [`choose_canary`] for an operation that was planned without a canary.
+    /// Runs `choose_canary` for an operation that was planned without a canary.
     pub async fn choose_canary(&mut self, request: &Request, count: u32) -> Result<usize> {
         let chosen = self.transact(request, Mode::Apply, async |tx| choose_canary(tx, count).await).await;
         chosen.map_err(Into::into)

@@ -25,7 +25,8 @@ SELECT c.relnamespace::pg_catalog.regnamespace::text AS schema, c.relname::text 
            wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_dead_letters
        }'::name[]) THEN ARRAY(
            SELECT t.tgname FROM pg_catalog.pg_trigger AS t WHERE t.tgrelid = c.oid AND NOT t.tgisinternal
-       ) END AS triggers
+       ) END AS triggers,
+       c.reltuples
 FROM pg_catalog.pg_class AS c
 WHERE c.relname = ANY ('{
     wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_perspective_cursors, wh_active_streams,
@@ -38,6 +39,6 @@ WHERE c.relname = ANY ('{
 UNION ALL
 -- The service functions that the program adapts to.
 SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
-       pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), false, NULL, NULL
+       pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), false, NULL, NULL, NULL
 FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort}'::name[]);

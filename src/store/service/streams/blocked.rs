@@ -7,6 +7,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::super::filters::on_inbox;
+use super::super::parts::{self, Part};
 use super::super::work_rows::RowKey;
 use super::rows::{self, surrounded};
 use crate::domain::diagnosis::{Circumstances, HeldBack, RowFacts, Streams, Survey, blocks};
@@ -17,6 +18,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{Error, Result};
 use crate::store::postgres::ahead::IN_TIME;
 use crate::store::postgres::batch::Inline;
+use crate::store::postgres::depth::Cut;
 use crate::store::postgres::read::{Decoded, ReadTx, read};
 
 #[derive(Clone, Debug, Default)]
@@ -137,10 +139,16 @@ pub async fn blocked(
     limit: i64,
 ) -> Result<BlockedLanes> {
     let large = large_tables(tx).await?;
+    let has_outbox = filter.tables.is_empty() || filter.tables.contains(&WorkTable::Outbox);
+    if has_outbox && filter.streams.is_none() && filter.scan_limit.is_none() {
+        parts::narrow(tx, Part::Scheduled).await;
+    }
+    let outbox_cut = parts::cut(tx, Part::Scheduled);
+    let cut = |table: WorkTable| outbox_cut.filter(|_| table == WorkTable::Outbox);
     let tables = WorkTable::ALL.into_iter();
     let tables = tables.filter(|table| filter.tables.is_empty() || filter.tables.contains(table));
     let searches: Vec<Search<'_>> =
-        tables.map(|table| Search { table, filter, after, around, limit }).collect();
+        tables.map(|table| Search { table, filter, after, around, limit, cut: cut(table) }).collect();
     // Put the quick searches first in the batch, because the time limit applies to everything after it.
     let (thorough, quick): (Vec<_>, Vec<_>) = searches.iter().partition(|search| search.is_thorough(&large));
     let limited = Inline::limit(filter.scan_limit.unwrap_or(IN_TIME));
@@ -156,7 +164,7 @@ pub async fn blocked(
             blocked: line.blocked,
             stalled: line.stalled,
             streams: Streams { all: line.streams, stuck: line.stuck, more: false },
-            partial: gap.is_some(),
+            partial: gap.is_some() || search.cut.is_some(),
         });
         if let Some(line) = lines.first().filter(|line| line.grouped > 0) {
             found.grouped = HeldBack { count: line.grouped, first: line.first_grouped };
@@ -201,6 +209,7 @@ struct Search<'s> {
     after: Option<(&'s Place, bool)>,
     around: &'s Circumstances,
     limit: i64,
+    cut: Option<Cut>,
 }
 
 const SEARCHING: &str = "find the blocked streams";
@@ -275,7 +284,7 @@ impl Search<'_> {
             Some(streams) => find.ids(streams),
             None => find.nulls(1),
         };
-        let find = find.flag(thorough);
+        let find = find.flag(thorough).up_to(self.cut);
         match self.table {
             WorkTable::Outbox => find.flag(self.filter.stalled).flag(self.around.grouped_rows_block),
             WorkTable::Inbox => {

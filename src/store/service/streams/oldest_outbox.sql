@@ -1,13 +1,17 @@
 -- needs: wh_outbox
 -- The outbox message that has waited longest although it can run.
-SELECT w.message_id, w.created_at AS since
-FROM (SELECT NULL::text AS coalesce_group) AS absent
-CROSS JOIN LATERAL (
-    SELECT w.message_id, w.created_at
-    FROM wh_outbox AS w
-    WHERE w.processed_at IS NULL AND coalesce_group IS NULL
-      AND (w.instance_id IS NULL OR w.lease_expiry < now())
-      AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
-) AS w
-ORDER BY w.created_at, w.message_id
+-- Rows without a lease and rows with an expired one are searched apart, because each has an index of its own.
+WITH ready AS NOT MATERIALIZED (
+    SELECT w.*
+    FROM (SELECT NULL::text AS coalesce_group) AS absent
+    CROSS JOIN LATERAL (
+        SELECT w.message_id, w.created_at AS since, w.instance_id, w.lease_expiry
+        FROM wh_outbox AS w
+        WHERE w.processed_at IS NULL AND coalesce_group IS NULL AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())
+    ) AS w
+)
+(SELECT message_id, since FROM ready WHERE instance_id IS NULL ORDER BY since, message_id LIMIT 1)
+UNION ALL
+(SELECT message_id, since FROM ready WHERE instance_id IS NOT NULL AND lease_expiry < now() ORDER BY since, message_id LIMIT 1)
+ORDER BY since, message_id
 LIMIT 1

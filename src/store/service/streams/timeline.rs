@@ -17,6 +17,7 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, Statement, statement};
+use crate::store::service::parts::{self, Part};
 
 /// The sort key of an entry: stream, table (1 outbox, 2 inbox, 3 perspective), perspective, time, id, dead letter (nil
 /// for a work row).
@@ -91,8 +92,12 @@ pub async fn timeline(
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
     let inbox = on_inbox!(tx.capabilities().split_inbox(), sql!("service/streams/timeline_inbox.sql"));
+    let only_indexed = tx.capabilities().outbox_stream_index() && parts::bound(tx, Part::Outbox).is_some();
+    if only_indexed {
+        parts::leave_out(tx, "outbox messages that are published, or wait to be grouped,");
+    }
     let mut statements = vec![
-        bind(sql!("service/streams/timeline_outbox.sql")),
+        bind(sql!("service/streams/timeline_outbox.sql")).bind(only_indexed),
         bind(inbox),
         bind(sql!("service/streams/timeline_perspective.sql")),
     ];

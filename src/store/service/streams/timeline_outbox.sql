@@ -1,7 +1,7 @@
 -- needs: wh_outbox
 -- The outbox rows of streams in order; "before" counts the rows that block one (see outbox_lane.sql).
 -- $1 streams  $2 ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time  $8 id
--- $9 dead letter  $10 inclusive
+-- $9 dead letter  $10 inclusive  $11 only the rows that idx_outbox_stream_run finds
 SELECT placed.stream_id, 1 AS place, '' AS perspective, placed.at, placed.tie, placed.message_id,
        '00000000-0000-0000-0000-000000000000'::uuid AS dead_letter_id, placed.position, placed.before
 FROM (
@@ -15,6 +15,7 @@ FROM (
                coalesce(w.scheduled_for > now() AND w.processed_at IS NULL AND coalesce_group IS NULL, false) AS blocks
         FROM wh_outbox AS w
         WHERE w.stream_id = ANY ($1)
+          AND (NOT $11 OR w.processed_at IS NULL AND w.published_at IS NULL AND coalesce_group IS NULL)
     ) AS item
 ) AS placed
 WHERE ($2::uuid[] IS NULL OR message_id = ANY ($2))

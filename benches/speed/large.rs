@@ -1,0 +1,60 @@
+//! Times the reports on 10,000,000 outbox rows and 1,000,000 dead letters, on the newest schema.
+//!
+//! `WHIZBANG_BENCH_URL` names a database that is already filled. It is only read.
+
+use std::time::{Duration, Instant};
+
+use super::data::Bench;
+use super::measure::{median, runs};
+
+const TARGET: Duration = Duration::from_secs(1);
+
+const COMMANDS: [&str; 16] = [
+    "overview",
+    "watch --quick --samples 1 -o ndjson",
+    "check",
+    "metrics --quick",
+    "dlq groups",
+    "dlq groups --status undecided",
+    "dlq histogram",
+    "dlq list",
+    "dlq due",
+    "poison list",
+    "poison histogram",
+    "stream blocked",
+    "stream blocked --oldest",
+    "backlog",
+    "dlq campaigns",
+    "doctor",
+];
+
+pub fn run() {
+    let bench = Bench::start(false);
+    let url = std::env::var("WHIZBANG_BENCH_URL").unwrap_or_else(|_| {
+        println!("filling: 10000000 outbox rows, 1000000 dead letters");
+        bench.create("e", "large", "benches/sql/large.sql", "SET bench.rows = 10000000");
+        bench.url("large")
+    });
+    println!("{:<36} {:>9}  {:<10}  left something out", "command", "median", "target 1 s");
+    for line in COMMANDS {
+        let (_, left_out) = time(&bench, &url, line);
+        let took = median((0..runs(9)).map(|_| time(&bench, &url, line).0).collect());
+        let target = if took <= TARGET { "met" } else { "MISSED" };
+        println!(
+            "{line:<36} {:>6} ms  {target:<10}  {}",
+            took.as_millis(),
+            if left_out { "yes" } else { "no" }
+        );
+    }
+}
+
+/// How long one run takes, and whether it leaves something out.
+fn time(bench: &Bench, url: &str, line: &str) -> (Duration, bool) {
+    let begun = Instant::now();
+    let output = bench.whizbang(url).args(line.split(' ')).output().unwrap();
+    let took = begun.elapsed();
+    let notes = String::from_utf8_lossy(&output.stderr);
+    // Such a backlog is CRITICAL.
+    assert_eq!(output.status.code(), Some(if line == "check" { 2 } else { 0 }), "{line}: {notes}");
+    (took, notes.contains("--thorough"))
+}

@@ -1,0 +1,155 @@
+//! `whizbang dlq groups --fleet`: one group for each error, whichever services have it.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use serde_json::json;
+
+use super::{ByError, ErrorLine, error_text, fetch, lines};
+use crate::commands::{depth, next_steps};
+use crate::domain::printed::command;
+use crate::error::{ExitStatus, Result};
+use crate::fleet::{self, Fleet};
+use crate::store::service::dead_letter_groups::Group;
+use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
+
+/// One error in all services. It has at least one share, the largest first.
+pub struct FleetGroup {
+    shares: Vec<Share>,
+}
+
+/// One error in one service.
+struct Share {
+    profile: String,
+    service: String,
+    line: ErrorLine,
+}
+
+impl ByError {
+    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
+        let layout = fleet.console.layout().clone();
+        layout.shown(&KIND)?;
+        let answers = fleet.ask(async |context| {
+            depth::choose(context, layout.is_for_people())?;
+            let filter = self.filter.clone().filter(&context.settings)?;
+            // An error that is small in each service may be the largest of the fleet, so the limit comes last.
+            let homes = fetch(context, &filter, i64::MAX, self.work, false).await?;
+            filter.messages.local_times().iter().for_each(|note| context.console.note(note));
+            depth::warn(context);
+            Ok(homes)
+        });
+        let short = layout.is_for_people() && !layout.wide;
+        let mut by_signature: BTreeMap<_, Vec<Share>> = BTreeMap::new();
+        for answer in answers {
+            for (service, (found, work)) in answer.value {
+                for line in lines(found.groups, work, found.group_count, short).0 {
+                    let share = Share { profile: answer.profile.clone(), service: service.clone(), line };
+                    by_signature.entry(share.line.signature).or_default().push(share);
+                }
+            }
+        }
+        let mut groups: Vec<FleetGroup> = by_signature.into_values().map(FleetGroup::new).collect();
+        groups.sort_by_key(|group| Reverse(group.count()));
+        let (all, total) = (groups.len(), groups.iter().map(FleetGroup::count).sum::<i64>());
+        groups.truncate(self.groups.limit as usize);
+        let summary =
+            Summary::from_iter([("groups".to_owned(), json!(all)), ("total".to_owned(), json!(total))]);
+        fleet.emit(&KIND, &groups, summary)?;
+        if groups.len() < all {
+            fleet
+                .console
+                .note(&format!("{} more groups are not shown; --limit shows more", all - groups.len()));
+        }
+        if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
+            let filter = format!("{} --signature {signature}", self.filter.typed(Some("--signature")));
+            let steps = [
+                ("list the first group", command!("dlq list{filter}")),
+                ("see what a replay would do", command!("replay{filter} --dry-run")),
+            ];
+            next_steps::tell(fleet.console, &steps);
+        }
+        Ok(fleet.status_of_list(all))
+    }
+}
+
+impl FleetGroup {
+    fn new(mut shares: Vec<Share>) -> Self {
+        shares.sort_by_key(|share| Reverse(share.count()));
+        Self { shares }
+    }
+
+    fn largest(&self) -> &ErrorLine {
+        &self.shares[0].line
+    }
+
+    fn letters(&self) -> impl Iterator<Item = &Group> {
+        self.shares.iter().filter_map(|share| share.line.letters.as_ref())
+    }
+
+    fn count(&self) -> i64 {
+        self.shares.iter().map(Share::count).sum()
+    }
+
+    /// `orders 12, payments 3`. The schema is named if the profile alone is ambiguous.
+    fn spread(&self) -> String {
+        let describe =
+            |share: &Share| match self.shares.iter().filter(|other| other.profile == share.profile).count() {
+                1 => format!("{} {}", share.profile, share.count()),
+                _ => format!("{}/{} {}", share.profile, share.service, share.count()),
+            };
+        self.shares.iter().map(describe).collect::<Vec<_>>().join(", ")
+    }
+}
+
+impl Share {
+    fn count(&self) -> i64 {
+        self.line.letters.as_ref().map_or(0, |group| group.count)
+    }
+}
+
+const SHARES: &[Field<Share>] = &[
+    Column::new("profile", "the profile of the database").shows(|share| share.profile.as_str().into()),
+    Column::new("service", "schema of the service").shows(|share| share.service.as_str().into()),
+    Column::new("count", "its dead letters with this error").shows(|share| share.count().into()),
+    Column::new("sample_id", "the last of them")
+        .shows(|share| share.line.letters.as_ref().map(|group| group.sample_id).into()),
+];
+
+pub static KIND: Kind<FleetGroup> = Kind {
+    name: "fleet-groups",
+    version: 1,
+    doc: "The dead letters of one error in all services of a fleet",
+    columns: &[
+        Column::new("signature", "signature of the error, for `--signature`; null where it says nothing")
+            .shows(|group| group.largest().signature.map(|signature| signature.to_string()).into()),
+        Column::new("count", "dead letters that pass the filter").right().shows(|group| group.count().into()),
+        Column::new("needs_you", "how many of them wait for a person")
+            .right()
+            .shows(|group| group.letters().map(|letters| letters.needs_you).sum::<i64>().into()),
+        Column::new("work_rows", "with --work: failed work rows with this error")
+            .right()
+            .shows(|group| group.shares.iter().map(|share| share.line.work_rows).sum::<Option<i64>>().into()),
+        Column::new("first_seen", "when the first of them died")
+            .spare()
+            .shows(|group| group.letters().map(|letters| letters.oldest).min().into()),
+        Column::new("last_seen", "when the last of them died")
+            .shows(|group| group.letters().map(|letters| letters.newest).max().into()),
+        Column::new("where", "the services with their counts")
+            .drawn()
+            .whole()
+            .shows(|group| group.spread().into()),
+        Column::new("error", "the error's type and message, ids and numbers taken out")
+            .whole()
+            .shows(|group| error_text(group.largest()).into()),
+        Column::nested("services", "the services that have it, the largest count first", &SHARES)
+            .wide()
+            .shows(|group| Rows::of(SHARES, &group.shares).into()),
+    ],
+    id: "signature",
+    shape: Shape::List,
+    summary: &[
+        ("groups", "how many groups there are, shown or not"),
+        ("total", "how many dead letters are in all of them"),
+        fleet::SUMMARY,
+    ],
+};

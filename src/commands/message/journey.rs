@@ -1,0 +1,309 @@
+//! `whizbang message show --fleet`: follows a message through all services by its correlation.
+//!
+//! The fleet is asked for the message, then for the ids that share its correlation, then for the rows of all these ids.
+//! The last round is separate because a receiver may have kept nothing but the id.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant as Clock};
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::show::Show;
+use crate::commands::other_ids;
+use crate::context::Context;
+use crate::domain::correlation::Correlation;
+use crate::domain::journey::{Evidence, Step, is_failing, steps};
+use crate::domain::printed::{command, quote};
+use crate::domain::tools::ids::uuid_v7_millis;
+use crate::domain::tools::instant::Instant;
+use crate::domain::trace::MessageTrace;
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::ids::status_of_shown;
+use crate::fleet::Fleet;
+use crate::store::service::journey::{self, Place, REACHES, Related};
+use crate::store::service::messages;
+use crate::view::{Column, Kind, Shape, Summary};
+
+/// What is searched in each database, and for how long.
+const SEARCHES: [(Place, &str, Duration); 2] = [
+    (Place::DeadLetters, "dead letters", Duration::from_millis(250)),
+    (Place::Messages, "events, outbox and inbox", Duration::from_millis(350)),
+];
+
+/// The message that was asked for, as one service knows it.
+struct Start {
+    message_id: Uuid,
+    correlation: Option<Correlation>,
+    /// Its time, in milliseconds since 1970.
+    around: Option<i64>,
+    /// The command that shows it there.
+    command: String,
+}
+
+/// A place of trouble. The least is the one to look at first.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+struct Trouble {
+    only_waits: bool,
+    of_other_message: bool,
+    since: Instant,
+    command: String,
+}
+
+impl Show {
+    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
+        let id = self.only_id(fleet)?;
+        let starts = fleet.ask(async |context: &mut Context<'_>| locate(context, id).await);
+        let starts: Vec<Start> = starts.into_iter().flat_map(|answer| answer.value).collect();
+        let Some(start) = starts.first() else { return unknown(fleet, id) };
+        let message = start.message_id;
+        // Only one service knows a dead letter id, and another may have kept the correlation.
+        let mut found: Vec<Correlation> =
+            starts.iter().filter_map(|start| start.correlation.clone()).collect();
+        if message != id && found.iter().all(|correlation| correlation.is_trace) {
+            let others = fleet.ask(async |context: &mut Context<'_>| locate(context, message).await);
+            found.extend(
+                others.into_iter().flat_map(|answer| answer.value).filter_map(|start| start.correlation),
+            );
+        }
+        let correlation = Correlation::best(found);
+        let around = starts.iter().filter_map(|start| start.around).min();
+
+        // The id as given finds the work of a projection whose event is missing.
+        let (mut ids, mut left_out) = (BTreeSet::from([message, id]), Vec::new());
+        match (&correlation, around) {
+            (Some(correlation), Some(around)) => {
+                for answer in
+                    fleet.ask(async |context: &mut Context<'_>| search(context, correlation, around).await)
+                {
+                    for (what, related) in answer.value {
+                        left_out.extend(
+                            shortfall(related.reach).map(|how| format!("{}: {what} {how}", answer.profile)),
+                        );
+                        ids.extend(related.ids);
+                    }
+                }
+            }
+            (Some(_), None) => {
+                left_out.push("the message has no time, so no others were searched".to_owned())
+            }
+            (None, _) => {}
+        }
+
+        let ids: Vec<Uuid> = ids.into_iter().collect();
+        let (mut services, mut troubles) = (Vec::new(), Vec::new());
+        for answer in fleet.ask(async |context: &mut Context<'_>| gather(context, &ids, message).await) {
+            for (rows, trouble) in answer.value {
+                left_out.extend(rows.unread.iter().map(|why| format!("{}: {why}", answer.profile)));
+                troubles.extend(trouble);
+                services.push((answer.profile.clone(), rows));
+            }
+        }
+        let trouble: Option<Trouble> = troubles.into_iter().min();
+        let next = trouble.as_ref().map_or(start.command.as_str(), |trouble| trouble.command.as_str());
+        let summary = summary(Some(message), correlation.as_ref(), &left_out, Some(next));
+        fleet.emit(&KIND, &steps(&services, &ids), summary)?;
+
+        tell_search(fleet, correlation.as_ref(), &left_out);
+        let label = match &trouble {
+            Some(trouble) if trouble.only_waits => "see what waits",
+            Some(_) => "see what failed",
+            None => "see the message in full",
+        };
+        fleet.console.note(&format!("{label}: {next}"));
+        Ok(ExitStatus::Ok)
+    }
+
+    fn only_id(&self, fleet: &mut Fleet<'_>) -> Result<Uuid> {
+        if self.payload.payload || self.payload.raw {
+            return Err(Error::usage("--fleet shows no bodies")
+                .hint("to see the body, give --profile NAME instead of --fleet"));
+        }
+        let named = self.ids.read(fleet.console)?;
+        match named.ids[..] {
+            [id] if named.malformed.is_empty() => Ok(id),
+            _ => Err(Error::usage("--fleet follows one message at a time").hint("give exactly one id")),
+        }
+    }
+}
+
+async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
+    let found = context
+        .store
+        .read_each(async |tx| {
+            let trace = messages::trace(tx, id).await?;
+            if !trace.found() {
+                return Ok(None);
+            }
+            // Other services know the event, not the work of a projection on it.
+            let message_id = trace.event_id().unwrap_or(trace.message_id);
+            let correlation = journey::correlation(tx, &trace).await?;
+            let around = uuid_v7_millis(message_id).or_else(|| first_millis(&trace));
+            let command = command!("message show {id}").of(tx.capabilities().service.as_str()).line();
+            Ok(Some(Start { message_id, correlation, around, command }))
+        })
+        .await?;
+    Ok(found.into_iter().flatten().collect())
+}
+
+/// The time of the oldest row, for an id that holds no time.
+fn first_millis(trace: &MessageTrace) -> Option<i64> {
+    let work = trace.work.iter().map(|row| row.created_at);
+    let dead = trace.dead.iter().map(|row| row.letter.dead_lettered_at);
+    let times = work.chain(dead).chain(trace.event.as_ref().map(|event| event.created_at));
+    times.filter_map(Instant::unix_micros).min().map(|micros| micros / 1_000)
+}
+
+/// What each search found, with the name of what it searched.
+async fn search(
+    context: &mut Context<'_>,
+    correlation: &Correlation,
+    around: i64,
+) -> Result<Vec<(String, Related)>> {
+    let mut found = Vec::new();
+    for (place, name, limit) in SEARCHES {
+        // The time to connect does not count.
+        let mut end: Option<Clock> = None;
+        let searched = context
+            .store
+            .read_each(async |tx| {
+                if place == Place::DeadLetters && !tx.capabilities().dead_letters() {
+                    return Ok(None);
+                }
+                let until = *end.get_or_insert_with(|| Clock::now() + limit);
+                let related = journey::related(tx, place, correlation, around, until).await?;
+                Ok(Some((format!("the {name} of {}", tx.capabilities().service), related)))
+            })
+            .await?;
+        found.extend(searched.into_iter().flatten());
+    }
+    Ok(found)
+}
+
+/// Says how far a search came, if it stopped early.
+fn shortfall(reach: u64) -> Option<String> {
+    match reach {
+        0 => Some("were not searched in full".to_owned()),
+        _ if REACHES.last() == Some(&reach) => None,
+        1..60 => Some(format!("were searched only {reach} seconds before and after the message")),
+        _ => Some(format!("were searched only {} minutes before and after the message", reach / 60)),
+    }
+}
+
+async fn gather(
+    context: &mut Context<'_>,
+    ids: &[Uuid],
+    message: Uuid,
+) -> Result<Vec<(Evidence, Option<Trouble>)>> {
+    context
+        .store
+        .read_each(async |tx| {
+            let rows = journey::evidence(tx, ids).await?;
+            let trouble = first_trouble(&rows, message);
+            Ok((rows, trouble))
+        })
+        .await
+}
+
+fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
+    let service = rows.service.as_str();
+    let dead = rows.dead.iter().filter(|row| row.letter.recovered_at.is_none()).map(|row| Trouble {
+        only_waits: false,
+        of_other_message: row.event_id.unwrap_or(row.letter.source_id) != message,
+        since: row.letter.dead_lettered_at,
+        command: command!("dlq show {}", row.letter.dead_letter_id).of(service).line(),
+    });
+    let work = rows.work.iter().filter(|row| row.processed_at.is_none()).map(|row| Trouble {
+        only_waits: !is_failing(row),
+        of_other_message: row.event_id.unwrap_or(row.message_id) != message,
+        since: row.created_at,
+        command: command!("message show {}", row.message_id).of(service).line(),
+    });
+    dead.chain(work).min()
+}
+
+fn tell_search(fleet: &mut Fleet<'_>, correlation: Option<&Correlation>, left_out: &[String]) {
+    fleet.console.note(&match correlation {
+        Some(correlation) => format!(
+            "followed the {} {} among ids made at most a day before or after the message",
+            correlation.name(),
+            correlation.id
+        ),
+        None => "no correlation id or traceparent was found, so only the message id was followed".to_owned(),
+    });
+    for sentence in left_out {
+        fleet.console.warn(sentence);
+    }
+    if let Some(correlation) = correlation {
+        fleet
+            .console
+            .note(&format!("search further: {}", command!("find {}", quote(&correlation.id)).line()));
+    }
+}
+
+fn unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
+    let others = fleet.ask(async |context: &mut Context<'_>| other_ids::sentences(context, &[id]).await);
+    fleet.emit(&KIND, &[], summary(None, None, &[], None))?;
+    let sentence = match others.iter().find_map(|answer| answer.value.get(&id)) {
+        Some(other) => other.clone(),
+        None if fleet.is_complete() => other_ids::nothing_known(id),
+        None => format!("none of the databases that answered knows {id}"),
+    };
+    fleet.console.warn(&sentence);
+    Ok(status_of_shown(fleet.status_of_list(0), false, true))
+}
+
+fn summary(
+    message: Option<Uuid>,
+    correlation: Option<&Correlation>,
+    left_out: &[String],
+    next: Option<&str>,
+) -> Summary {
+    let fields = [
+        ("message_id", json!(message)),
+        ("correlation", json!(correlation.map(|correlation| &correlation.id))),
+        ("followed_by", json!(correlation.map_or("message id", Correlation::name))),
+        ("left_out", json!(left_out)),
+        ("command", json!(next)),
+    ];
+    fields.into_iter().map(|(key, value)| (key.to_owned(), value)).collect()
+}
+
+pub static KIND: Kind<Step> = Kind {
+    name: "message-journey",
+    version: 1,
+    doc: "One step of a message, or of one with the same correlation, in one service of a fleet",
+    columns: &[
+        Column::new("time", "when, by the clock of that service; null where no row records it")
+            .shows(|step| step.time.into()),
+        Column::new("profile", "the profile of the database").shows(|step| step.profile.as_str().into()),
+        Column::new("service", "schema of the service, or of the dead letters that services share")
+            .spare()
+            .shows(|step| step.service.as_str().into()),
+        Column::new(
+            "step",
+            "made, stored, waits to be published, published, received, failing, died or recovered",
+        )
+        .shows(|step| step.stage.name().into()),
+        Column::new("message_type", "message type")
+            .type_name()
+            .shows(|step| step.message_type.clone().into()),
+        Column::new("message_id", "the message; for a projection, its event")
+            .spare_last()
+            .shows(|step| step.message_id.into()),
+        Column::new("dead_letter_id", "the dead letter, where it died or was recovered")
+            .wide()
+            .shows(|step| step.dead_letter_id.into()),
+        Column::new("detail", "more, in words").below().shows(|step| step.detail.clone().into()),
+    ],
+    id: "message_id",
+    shape: Shape::List,
+    summary: &[
+        ("message_id", "the message that was followed; null if no service knows the id"),
+        ("correlation", "its correlation id or trace id; null if none was found"),
+        ("followed_by", "correlation id, trace id or message id"),
+        ("left_out", "searches that stopped early and rows that could not be read, as sentences"),
+        ("command", "the command that shows the place of trouble, or else the message, in full"),
+        crate::fleet::SUMMARY,
+    ],
+};

@@ -1,0 +1,271 @@
+//! Reads the parts of a report, each in a transaction of its own, so that one that fails hides no other.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use super::incident::{Change, ErrorGroup, Gap, Incident, Largest, Part, Stuck, Task};
+use super::{Report, money};
+use crate::commands::audit::list::counts;
+use crate::commands::check::CheckOptions;
+use crate::commands::needs;
+use crate::commands::vitals::Vitals;
+use crate::context::Context;
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::change::Action;
+use crate::domain::filter::{DeadLetterFilter, MessageFilter};
+use crate::domain::order::TimeOrder;
+use crate::domain::printed::command;
+use crate::domain::signature::{masked, normalized};
+use crate::domain::tables::WorkTable;
+use crate::domain::tools::bound::Bound;
+use crate::domain::tools::duration::exact;
+use crate::domain::tools::window::{Series, Window};
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::moment::bound;
+use crate::store::record::audit::{self, OperationFilter};
+use crate::store::service::dead_letter_groups;
+use crate::store::service::incident::{self, Affected};
+use crate::store::service::streams::{self, BlockedFilter};
+use crate::store::{ReadTx, Store};
+
+const WITHIN: Duration = Duration::from_secs(2);
+/// How many errors, tenants and customers are listed.
+const LISTED: i64 = 20;
+const CHARTED_STREAMS: i64 = 500;
+const CHANGES: usize = 200;
+/// The resolution of the database's times. It turns a limit that excludes its time into one that includes it.
+const TICK: Duration = Duration::from_micros(1);
+
+impl Report {
+    /// Reads the report of each service in scope. It prints nothing.
+    pub async fn gather(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
+        let usual = context.store.limits().statement;
+        let within = self.within.unwrap_or(if usual.is_zero() { WITHIN } else { usual.min(WITHIN) });
+        // To PostgreSQL, zero means no limit.
+        context.store.limit_statements(within.max(Duration::from_millis(1)));
+        let incidents = self.read_services(context).await;
+        context.store.limit_statements(usual);
+        context.adopt_server_clock();
+        incidents
+    }
+
+    async fn read_services(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
+        let since = bound("--since", Some(self.since.clone()))?;
+        let until = bound("--until", self.until.clone())?;
+        let services = context.store.read_each(async |tx| Ok((tx.capabilities().clone(), tx.now()))).await?;
+        let Some(&(_, now)) = services.first() else { return Ok(Vec::new()) };
+        let [since, until] = [since, until].map(|time| time.map_or(now, |time| time.fix(now)));
+        let until = until.min(now);
+        let window = &Window::new(since, until).ok_or_else(|| {
+            Error::usage(format!("a report cannot begin at {since} and end at {until}"))
+                .hint("give a `--since` that is in the past and before `--until`")
+        })?;
+        let options = CheckOptions::of(context, DEFAULT_MAX_ATTEMPTS);
+        let vitals = Vitals::fetch(&mut context.store, &options).await;
+        let database = context.store.target().database.value.clone();
+        let mut incidents = Vec::new();
+        for (found, read_at) in services {
+            let mut reader =
+                Reader { store: &mut context.store, service: &found.service, window, gaps: Vec::new() };
+            let deaths = reader
+                .read(Part::DeadLetters, "the dead letters", async |tx| incident::deaths(tx, window).await)
+                .await;
+            let (tenants, customers) = reader.affected().await.unzip();
+            let mut sums = money::in_bodies(&mut reader, self.amount.as_ref(), self.currency.as_ref()).await;
+            sums.extend(money::in_sagas(&mut reader, &context.settings).await);
+            incidents.push(Incident {
+                service: found.service.clone(),
+                database: database.clone(),
+                profile: context.settings.profile.as_ref().map(|profile| profile.value.clone()),
+                read_at,
+                window: window.clone(),
+                shared_dead_letters: found.dead_letters_in_public,
+                deaths,
+                stuck: reader.stuck().await,
+                backlog: reader.backlog().await,
+                errors: reader.errors().await,
+                tenants,
+                customers,
+                money: sums,
+                changes: reader.changes().await,
+                needs: reader.needs(&vitals),
+                left_out: reader.gaps,
+            });
+        }
+        Ok(incidents)
+    }
+}
+
+/// Reads one service, and notes what it could not read.
+pub(super) struct Reader<'r> {
+    store: &'r mut Store,
+    service: &'r str,
+    pub window: &'r Window,
+    gaps: Vec<Gap>,
+}
+
+impl Reader<'_> {
+    pub fn within(&self) -> Duration {
+        self.store.limits().statement
+    }
+
+    /// `what` completes "Could not read ..".
+    pub async fn read<T>(
+        &mut self,
+        part: Part,
+        what: &str,
+        work: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
+    ) -> Option<T> {
+        let answer = self.store.read_of(self.service, work).await;
+        answer.map_err(|error| self.failed(part, what, Some(error.status()), &error.with_causes())).ok()
+    }
+
+    pub fn failed(&mut self, part: Part, what: &str, status: Option<ExitStatus>, error: &str) {
+        let why = match status {
+            Some(ExitStatus::Timeout) => {
+                let longer = self.within().as_secs().saturating_mul(4).max(60);
+                format!(
+                    "Could not read {what} within {}. `--within {longer}s` allows more time.",
+                    exact(self.within())
+                )
+            }
+            None | Some(ExitStatus::Schema | ExitStatus::Forbidden) => {
+                format!("Could not read {what}: {error}")
+            }
+            // The server may quote a value from a row.
+            Some(_) => format!("Could not read {what}: {}", masked(error)),
+        };
+        self.gaps.push(Gap { part, why, failed: status != Some(ExitStatus::Schema) });
+    }
+
+    pub fn left_out(&mut self, part: Part, why: impl Into<String>) {
+        self.gaps.push(Gap { part, why: why.into(), failed: false });
+    }
+
+    async fn affected(&mut self) -> Option<(Largest<Affected>, Largest<Affected>)> {
+        let window = self.window;
+        let rows = self
+            .read(Part::Customers, "the customers", async |tx| incident::affected(tx, window, LISTED).await)
+            .await?;
+        let (tenants, customers): (Vec<_>, Vec<_>) = rows.into_iter().partition(|row| row.customer.is_none());
+        let largest = |rows: Vec<Affected>| Largest { among: rows.first().map_or(0, |row| row.among), rows };
+        Some((largest(tenants), largest(customers)))
+    }
+
+    async fn backlog(&mut self) -> Vec<(WorkTable, Series)> {
+        let (window, mut tables) = (self.window, Vec::new());
+        for table in WorkTable::ALL {
+            let what = format!("the {} backlog", table.name());
+            let series =
+                self.read(Part::Backlog, &what, async |tx| incident::backlog(tx, window, table).await).await;
+            tables.extend(series.map(|series| (table, series)));
+        }
+        tables
+    }
+
+    async fn stuck(&mut self) -> Option<Stuck> {
+        let filter =
+            BlockedFilter { stalled: true, scan_limit: Some(self.within()), ..BlockedFilter::default() };
+        let search = async |tx: &mut ReadTx<'_>| {
+            let around = streams::circumstances(tx).await?;
+            streams::blocked(tx, &filter, None, &around, CHARTED_STREAMS).await
+        };
+        let found = self.read(Part::StuckStreams, "the stuck streams", search).await?;
+        if !found.gaps.is_empty() {
+            self.failed(Part::StuckStreams, "all streams", Some(ExitStatus::Timeout), "");
+        }
+        // A stream that is stuck in several tables counts once, by its oldest message.
+        let mut seen = BTreeSet::new();
+        let firsts = found.lanes.iter().filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.place.4)));
+        let series = self.window.series(firsts.map(|lane| (self.window.period_of(lane.place.0), 1)));
+        if series.total() < found.streams.stuck || found.streams.more {
+            let all = command!("stream blocked --stalled").of(self.service);
+            self.left_out(
+                Part::StuckStreams,
+                format!("The chart has the {} oldest stuck streams. {all} lists all.", series.total()),
+            );
+        }
+        Some(Stuck { count: found.streams.stuck, series })
+    }
+
+    async fn errors(&mut self) -> Option<Largest<ErrorGroup>> {
+        let messages = MessageFilter {
+            newer_than: Some(Bound::at(self.window.since.saturating_sub(TICK))),
+            older_than: Some(Bound::at(self.window.until)),
+            ..MessageFilter::default()
+        };
+        let filter = DeadLetterFilter { messages, ..DeadLetterFilter::default() };
+        let found = self
+            .read(Part::Errors, "the errors", async |tx| {
+                dead_letter_groups::groups(tx, &filter, LISTED, false).await
+            })
+            .await?;
+        let rows = found.groups.into_iter().map(|group| ErrorGroup {
+            signature: group.signature.map(|signature| signature.to_string()),
+            error: group.error.as_deref().map(normalized).unwrap_or_default(),
+            count: group.count,
+            needs_you: group.needs_you,
+            first_seen: group.oldest,
+            last_seen: group.newest,
+            command: command!("dlq show {}", group.sample_id).of(self.service).line(),
+        });
+        Some(Largest { rows: rows.collect(), among: found.group_count })
+    }
+
+    async fn changes(&mut self) -> Option<Vec<Change>> {
+        let actions =
+            Action::ALL.iter().map(|action| action.name()).filter(|name| *name != Action::Look.name());
+        let filter = OperationFilter {
+            // A change of the whole database may name no service.
+            services: vec![self.service.to_owned(), String::new()],
+            since: Some(Bound::at(self.window.since)),
+            until: Some(Bound::at(self.window.until.saturating_sub(TICK))),
+            actions: actions.map(str::to_owned).collect(),
+            ..OperationFilter::default()
+        };
+        let list = async |tx: &mut ReadTx<'_>| {
+            audit::list(tx, &filter, TimeOrder::Oldest, None, CHANGES as i64 + 1).await
+        };
+        let operations = self.read(Part::Changes, "the record", list).await?;
+        if let Some(next) = operations.get(CHANGES) {
+            let rest = command!("audit list --sort oldest --since {}", next.started_at).of(self.service);
+            self.left_out(
+                Part::Changes,
+                format!("These are the first {CHANGES} changes. {rest} lists the rest."),
+            );
+        }
+        let changes = operations.into_iter().take(CHANGES).map(|operation| Change {
+            result: counts(&operation),
+            command: command!("audit show {}", operation.operation_id).of(self.service).line(),
+            operation_id: operation.operation_id,
+            started_at: operation.started_at,
+            actor: operation.actor,
+            action: operation.action,
+            state: operation.state,
+            done: operation.done,
+            undone: operation.undone,
+            approval_skipped: operation.glass_broken_at.is_some(),
+            reason: operation.reason,
+            ticket: operation.ticket,
+        });
+        Some(changes.collect())
+    }
+
+    fn needs(&mut self, vitals: &Result<Vec<Vitals>>) -> Option<Vec<Task>> {
+        let services = vitals.as_ref().map_err(|error| {
+            self.failed(Part::Needs, "the checks", Some(error.status()), &error.with_causes())
+        });
+        let findings = &services.ok()?.iter().find(|vitals| vitals.service == self.service)?.findings;
+        for finding in needs::unknown(findings) {
+            let what = format!("the result of {}", command!("check {}", finding.name).of(self.service));
+            self.failed(Part::Needs, &what, finding.failed, &finding.message);
+        }
+        let tasks = needs::needs(findings).into_iter().map(|need| Task {
+            check: need.finding.name,
+            state: need.finding.state.word(),
+            text: need.text.to_owned(),
+            command: need.command.line(),
+        });
+        Some(tasks.collect())
+    }
+}

@@ -1,0 +1,64 @@
+//! Markup in which texts stay texts: `html!` escapes every argument that is not [`Html`] already.
+
+use crate::domain::tools::text::escape_terminal;
+
+#[derive(Default)]
+pub(super) struct Html(pub String);
+
+pub(super) trait Markup {
+    fn markup(&self) -> String;
+}
+
+impl Markup for Html {
+    fn markup(&self) -> String {
+        self.0.clone()
+    }
+}
+
+impl Markup for Option<Html> {
+    fn markup(&self) -> String {
+        self.as_ref().map(Html::markup).unwrap_or_default()
+    }
+}
+
+impl Markup for str {
+    fn markup(&self) -> String {
+        // Characters that hide or reorder text mislead in a browser as they do in a terminal.
+        let text = escape_terminal(self).replace('&', "&amp;");
+        text.replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;").replace('\'', "&#39;")
+    }
+}
+
+/// A count.
+impl Markup for i64 {
+    fn markup(&self) -> String {
+        super::summary::grouped(self)
+    }
+}
+
+/// A coordinate.
+impl Markup for f64 {
+    fn markup(&self) -> String {
+        format!("{self:.2}")
+    }
+}
+
+impl FromIterator<Html> for Html {
+    fn from_iter<I: IntoIterator<Item = Html>>(parts: I) -> Self {
+        Self(parts.into_iter().map(|part| part.0).collect())
+    }
+}
+
+/// Like `format!`. Because of `concat!`, the template cannot capture a variable, which would not be escaped.
+macro_rules! html {
+    ($template:literal $(, $value:expr)* $(,)?) => {
+        Html(std::fmt::format(format_args!(concat!($template) $(, $value.markup())*)))
+    };
+}
+pub(super) use html;
+
+/// A sentence in which backquotes mark code.
+pub(super) fn prose(text: &str) -> Html {
+    let parts = text.split('`').zip([false, true].into_iter().cycle());
+    parts.map(|(part, code)| if code { html!("<code>{}</code>", part) } else { html!("{}", part) }).collect()
+}

@@ -1,0 +1,167 @@
+//! The numbers of a report. It is plain data that can go to another thread, and has no bodies and no raw errors.
+
+use uuid::Uuid;
+
+use crate::domain::tables::WorkTable;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::window::{Series, Window};
+use crate::store::service::incident::{Affected, Deaths};
+
+/// The report on one service. A part that is `None` is not known, and `left_out` says why.
+pub struct Incident {
+    pub service: String,
+    pub database: String,
+    pub profile: Option<String>,
+    pub read_at: Instant,
+    pub window: Window,
+    /// Era B: the dead letters are those of all services of the database.
+    pub shared_dead_letters: bool,
+    pub deaths: Option<Deaths>,
+    pub stuck: Option<Stuck>,
+    /// The tables that could be read.
+    pub backlog: Vec<(WorkTable, Series)>,
+    pub errors: Option<Largest<ErrorGroup>>,
+    pub tenants: Option<Largest<Affected>>,
+    pub customers: Option<Largest<Affected>>,
+    pub money: Vec<Sum>,
+    /// Oldest first.
+    pub changes: Option<Vec<Change>>,
+    pub needs: Option<Vec<Task>>,
+    pub left_out: Vec<Gap>,
+}
+
+/// The first rows of a longer list.
+pub struct Largest<T> {
+    pub rows: Vec<T>,
+    pub among: i64,
+}
+
+pub struct Stuck {
+    pub count: i64,
+    /// By when the first waiting message was stored.
+    pub series: Series,
+}
+
+pub struct ErrorGroup {
+    pub signature: Option<String>,
+    pub error: String,
+    pub count: i64,
+    pub needs_you: i64,
+    pub first_seen: Instant,
+    pub last_seen: Instant,
+    pub command: String,
+}
+
+/// Money in one currency. Sums of different sources overlap, so they are never added.
+pub struct Sum {
+    pub source: Source,
+    pub saga: Option<String>,
+    pub currency: Option<String>,
+    /// An exact decimal.
+    pub amount: Option<String>,
+    pub counted: i64,
+    pub unknown: i64,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Source {
+    DeadLetters,
+    NotRecovered,
+    OpenSagas,
+    StuckSagas,
+}
+
+pub struct Change {
+    pub operation_id: Uuid,
+    pub started_at: Instant,
+    pub actor: String,
+    pub action: String,
+    pub state: String,
+    /// `5 replayed, 3 skipped`.
+    pub result: String,
+    pub done: i64,
+    pub undone: Option<i64>,
+    pub approval_skipped: bool,
+    pub reason: String,
+    pub ticket: Option<String>,
+    pub command: String,
+}
+
+pub struct Task {
+    pub check: &'static str,
+    pub state: &'static str,
+    pub text: String,
+    pub command: String,
+}
+
+/// Something that the report lacks.
+pub struct Gap {
+    pub part: Part,
+    pub why: String,
+    /// Reading failed. Otherwise there is nothing to read, it was not asked for, or a list was cut.
+    pub failed: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Part {
+    DeadLetters,
+    StuckStreams,
+    Backlog,
+    Errors,
+    Customers,
+    Money,
+    Changes,
+    Needs,
+}
+
+impl Part {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::DeadLetters => "dead-letters",
+            Self::StuckStreams => "stuck-streams",
+            Self::Backlog => "backlog",
+            Self::Errors => "errors",
+            Self::Customers => "customers",
+            Self::Money => "money",
+            Self::Changes => "changes",
+            Self::Needs => "needs",
+        }
+    }
+}
+
+impl Source {
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::DeadLetters => "dead-letters",
+            Self::NotRecovered => "not-recovered",
+            Self::OpenSagas => "open-sagas",
+            Self::StuckSagas => "stuck-sagas",
+        }
+    }
+}
+
+impl Incident {
+    /// `orders on shop`, with the profile where that says more.
+    pub fn name(&self) -> String {
+        let profile = self.profile.as_ref().filter(|name| **name != self.service && **name != self.database);
+        let profile = profile.map(|name| format!(" ({name})")).unwrap_or_default();
+        format!("{} on {}{profile}", self.service, self.database)
+    }
+
+    pub fn dead_letters(&self) -> Option<i64> {
+        self.deaths.as_ref().map(|deaths| deaths.recovered.total() + deaths.not_recovered.total())
+    }
+
+    /// The unprocessed messages, if all tables could be read.
+    pub fn unprocessed(&self) -> Option<i64> {
+        (!self.lacks(Part::Backlog)).then(|| self.backlog.iter().map(|(_, series)| series.total()).sum())
+    }
+
+    pub fn lacks(&self, part: Part) -> bool {
+        self.left_out.iter().any(|gap| gap.part == part)
+    }
+
+    pub fn failures(&self) -> impl Iterator<Item = &Gap> {
+        self.left_out.iter().filter(|gap| gap.failed)
+    }
+}

@@ -1,0 +1,123 @@
+//! Reads how much money is affected: from the bodies of dead letters, and from the configured sagas.
+
+use super::gather::Reader;
+use super::incident::{Part, Source, Sum};
+use crate::domain::saga::Definition;
+use crate::domain::saga::report::Tally;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::json_path::WhereClause;
+use crate::error::Result;
+use crate::settings::Settings;
+use crate::store::ReadTx;
+use crate::store::service::{incident, sagas};
+
+const NO_PATH: &str = "The money in dead letters is not known. Say where it is in the messages, as in \
+    `--amount payload.total.amount --currency payload.total.currency`.";
+const NO_SAGAS: &str = "The money in sagas is not known. Configure a `[saga.NAME]` whose query has the columns \
+    `amount` and `currency`.";
+
+/// A place in the body of a message, as keys from the envelope of its dead letter.
+#[derive(Clone, Debug)]
+pub(super) struct BodyPath(Vec<String>);
+
+impl BodyPath {
+    /// Reads a path as `--where` has it.
+    pub fn parse(text: &str) -> std::result::Result<Self, String> {
+        let clause = format!("{text}=").parse::<WhereClause>().ok().filter(|clause| clause.value.is_empty());
+        let mut path = clause.ok_or("write keys with dots between them, as in `payload.total.amount`")?.path;
+        match path[0].as_str() {
+            "payload" => path[0] = "p".to_owned(),
+            "body" => drop(path.remove(0)),
+            _ => {}
+        }
+        path.insert(0, "event_data".to_owned());
+        Ok(Self(path))
+    }
+}
+
+pub(super) async fn in_bodies(
+    reader: &mut Reader<'_>,
+    amount: Option<&BodyPath>,
+    currency: Option<&BodyPath>,
+) -> Vec<Sum> {
+    let Some(amount) = amount else {
+        reader.left_out(Part::Money, NO_PATH);
+        return Vec::new();
+    };
+    let (window, amount, currency) = (reader.window, amount.0.clone(), currency.map(|path| path.0.clone()));
+    let sum = async move |tx: &mut ReadTx<'_>| incident::money(tx, window, amount, currency).await;
+    let rows = reader.read(Part::Money, "the money in dead letters", sum).await.unwrap_or_default();
+    if !rows.is_empty() && rows.iter().all(|row| row.counted == 0) {
+        reader.left_out(Part::Money, "No dead letter has a number at the path of `--amount`.");
+    }
+    let sums = rows.into_iter().map(|row| Sum {
+        source: if row.not_recovered { Source::NotRecovered } else { Source::DeadLetters },
+        saga: None,
+        currency: row.currency,
+        amount: row.amount,
+        counted: row.counted,
+        unknown: row.unknown,
+    });
+    sums.collect()
+}
+
+pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings) -> Vec<Sum> {
+    let definitions = match settings.sagas.known("which sagas there are") {
+        Ok(known) => known.value.clone(),
+        Err(error) => {
+            reader.failed(Part::Money, "the sagas", Some(error.status()), &error.with_causes());
+            return Vec::new();
+        }
+    };
+    if definitions.is_empty() {
+        reader.left_out(Part::Money, NO_SAGAS);
+    }
+    let (until, mut sums) = (reader.window.until, Vec::new());
+    for mut definition in definitions {
+        definition.timeout = definition.timeout.map(|own| own.min(reader.within()));
+        let name = &definition.name;
+        let what = format!("the sagas of {name}");
+        let found = reader.read(Part::Money, &what, async |tx| of_kind(tx, &definition, until).await).await;
+        let Some((found, unknown)) = found else { continue };
+        if !found.is_empty() && found.iter().all(|sum| sum.counted == 0) {
+            reader.left_out(Part::Money, format!("The query of `[saga.{name}]` gives no `amount`."));
+        }
+        if unknown > 0 {
+            reader.left_out(
+                Part::Money,
+                format!("{unknown} of {what} are left out: it is not known whether they have ended."),
+            );
+        }
+        sums.extend(found);
+    }
+    sums
+}
+
+/// Sums the sagas that began before `until` and have not ended, and counts those whose state is not known.
+async fn of_kind(tx: &mut ReadTx<'_>, definition: &Definition, until: Instant) -> Result<(Vec<Sum>, i64)> {
+    let (now, mut open, mut stuck, mut unknown) = (tx.now(), Tally::default(), Tally::default(), 0_i64);
+    sagas::each(tx, definition, |saga| {
+        if saga.started_at.is_some_and(|began| began >= until) {
+            return;
+        }
+        unknown += i64::from(definition.standing(&saga).terminal().is_none());
+        let Some(judgement) = definition.judge(&saga, now) else { return };
+        open.add(definition, &saga, now);
+        if !judgement.reasons.is_empty() {
+            stuck.add(definition, &saga, now);
+        }
+    })
+    .await?;
+    let mut sums = Vec::new();
+    for (source, tally) in [(Source::OpenSagas, open), (Source::StuckSagas, stuck)] {
+        sums.extend(tally.at_risk.into_iter().map(|(currency, money)| Sum {
+            source,
+            saga: Some(definition.name.clone()),
+            currency,
+            amount: money.amount.filter(|_| money.sagas > 0).map(|amount| amount.to_string()),
+            counted: money.sagas,
+            unknown: money.unknown,
+        }));
+    }
+    Ok((sums, unknown))
+}

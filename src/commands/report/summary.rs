@@ -1,0 +1,146 @@
+//! The few figures that a report begins with, on the page and in the terminal.
+
+use super::clock::Clock;
+use super::incident::{Incident, Part, Source, Sum};
+use crate::domain::tools::text::escape_terminal;
+use crate::view::{short_error, wrap};
+
+pub(super) const NOT_KNOWN: &str = "not known";
+
+pub(super) struct Figure {
+    pub label: &'static str,
+    pub value: String,
+    pub detail: String,
+}
+
+/// `1,234,567.50`.
+pub(super) fn grouped(number: impl ToString) -> String {
+    let mut text = number.to_string();
+    let mut at = text.find('.').unwrap_or(text.len());
+    while at > 3 + usize::from(text.starts_with('-')) {
+        at -= 3;
+        text.insert(at, ',');
+    }
+    text
+}
+
+pub(super) fn counted(count: i64, one: &str, many: &str) -> String {
+    format!("{} {}", grouped(count), if count == 1 { one } else { many })
+}
+
+/// Whether anything is left to do: a state as `check` has them, and a sentence.
+pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
+    match incident.needs.as_deref() {
+        Some([]) if !incident.lacks(Part::Needs) => ("ok", "The checks find nothing left to do.".to_owned()),
+        None | Some([]) => ("unknown", "It is not known whether something is left to do.".to_owned()),
+        Some(tasks) => {
+            let state =
+                if tasks.iter().any(|task| task.state == "critical") { "critical" } else { "warning" };
+            let least = if incident.lacks(Part::Needs) { "At least " } else { "" };
+            (state, format!("{least}{} left to do.", counted(tasks.len() as i64, "thing is", "things are")))
+        }
+    }
+}
+
+pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
+    let figure = |label: &'static str, part: Part, count: Option<i64>, detail: Option<String>| {
+        let more = if incident.lacks(part) { "+" } else { "" };
+        let value = count.map_or_else(|| NOT_KNOWN.to_owned(), |count| grouped(count) + more);
+        Figure { label, value, detail: detail.filter(|_| count > Some(0)).unwrap_or_default() }
+    };
+    let older = |count: i64| format!("{} from before this time", grouped(count));
+    let left = incident
+        .deaths
+        .as_ref()
+        .map(|deaths| format!("{} not recovered", grouped(deaths.not_recovered.total())));
+    // Dead letters that name no tenant do not prove that none was affected.
+    let tenants = incident.tenants.as_ref().filter(|tenants| tenants.among > 0 || tenants.rows.is_empty());
+    let customers = incident.customers.as_ref().filter(|customers| customers.among > 0);
+    let customers = customers.map(|customers| counted(customers.among, "customer", "customers"));
+    let changes = incident.changes.as_ref();
+    let items = changes.map(|changes| {
+        counted(changes.iter().map(|change| change.done).sum(), "item changed", "items changed")
+    });
+    let before = older(incident.backlog.iter().map(|(_, series)| series.before).sum());
+    [
+        figure("Dead letters", Part::DeadLetters, incident.dead_letters(), left),
+        figure("Different errors", Part::Errors, incident.errors.as_ref().map(|errors| errors.among), None),
+        figure("Tenants affected", Part::Customers, tenants.map(|tenants| tenants.among), customers),
+        figure(
+            "Stuck streams now",
+            Part::StuckStreams,
+            incident.stuck.as_ref().map(|stuck| stuck.count),
+            None,
+        ),
+        figure("Backlog now", Part::Backlog, incident.unprocessed(), Some(before)),
+        figure("Recorded changes", Part::Changes, changes.map(|changes| changes.len() as i64), items),
+    ]
+}
+
+/// The most frequent error and the money, each with its label.
+pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
+    let mut facts = Vec::new();
+    let first = incident.errors.as_ref().and_then(|errors| errors.rows.first());
+    if let Some(group) = first.filter(|group| !group.error.is_empty()) {
+        let count = counted(group.count, "dead letter", "dead letters");
+        facts.push(("Most frequent error", format!("{} ({count})", short_error(&group.error))));
+    }
+    let known: Vec<&[Sum]> =
+        by_source(incident).filter(|sums| sums.iter().any(|sum| sum.amount.is_some())).collect();
+    for (place, sums) in known.iter().enumerate() {
+        let amounts: Vec<String> = sums.iter().filter(|sum| sum.amount.is_some()).map(amount).collect();
+        let more = if sums.iter().any(|sum| sum.unknown > 0 || sum.amount.is_none()) {
+            "; some have no amount"
+        } else {
+            ""
+        };
+        let label = if place == 0 { "Money" } else { "" };
+        facts.push((label, format!("{} in {}{more}", amounts.join(" + "), source(&sums[0]))));
+    }
+    if known.is_empty() && incident.lacks(Part::Money) {
+        facts.push(("Money", NOT_KNOWN.to_owned()));
+    }
+    facts
+}
+
+pub(super) fn by_source(incident: &Incident) -> impl Iterator<Item = &[Sum]> {
+    incident.money.chunk_by(|a, b| a.source == b.source && a.saga == b.saga)
+}
+
+pub(super) fn source(sum: &Sum) -> String {
+    let saga = sum.saga.as_deref().unwrap_or_default();
+    match sum.source {
+        Source::DeadLetters => "dead letters".to_owned(),
+        Source::NotRecovered => "dead letters that were not recovered".to_owned(),
+        Source::OpenSagas => format!("{saga} sagas that have not ended"),
+        Source::StuckSagas => format!("{saga} sagas that are stuck"),
+    }
+}
+
+pub(super) fn amount(sum: &Sum) -> String {
+    match (&sum.amount, &sum.currency) {
+        (Some(amount), Some(currency)) => format!("{} {currency}", grouped(amount)),
+        (Some(amount), None) => format!("{} (currency {NOT_KNOWN})", grouped(amount)),
+        (None, Some(currency)) => format!("{NOT_KNOWN} ({currency})"),
+        (None, None) => NOT_KNOWN.to_owned(),
+    }
+}
+
+/// The summary for a terminal.
+pub(super) fn text(incident: &Incident, clock: Clock, width: usize) -> String {
+    let mut lines = vec![format!("{}, {}", incident.name(), clock.window(&incident.window)), String::new()];
+    let figures = figures(incident).map(|Figure { label, value, detail }| {
+        (label, if detail.is_empty() { value } else { format!("{value} ({detail})") })
+    });
+    let gaps = incident.left_out.iter().filter(|gap| !gap.failed).map(|gap| ("Note", gap.why.clone()));
+    for (mut label, value) in figures.into_iter().chain(facts(incident)).chain(gaps) {
+        for line in wrap(&value, width.saturating_sub(23)) {
+            lines.push(format!("  {:<21}{line}", std::mem::take(&mut label)));
+        }
+    }
+    lines.extend([String::new(), verdict(incident).1]);
+    for task in incident.needs.iter().flatten() {
+        lines.extend([format!("  {}", task.text), format!("      {}", task.command)]);
+    }
+    lines.iter().map(|line| escape_terminal(line).into_owned() + "\n").collect()
+}

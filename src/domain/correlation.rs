@@ -1,0 +1,55 @@
+//! What ties the messages of one request together.
+//!
+//! It is not known where a service keeps this, so any key with a fitting name counts, in metadata or hops.
+
+use serde_json::Value;
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Correlation {
+    pub id: String,
+    /// Whether it is the trace id of a `traceparent`.
+    pub is_trace: bool,
+}
+
+impl Correlation {
+    /// All correlations in a document, at any depth.
+    pub fn all_in(document: &Value) -> Vec<Self> {
+        match document {
+            Value::Array(items) => items.iter().flat_map(Self::all_in).collect(),
+            Value::Object(fields) => {
+                let own = fields.iter().filter_map(|(key, value)| Self::of_field(key, value));
+                own.chain(fields.values().flat_map(Self::all_in)).collect()
+            }
+            _ => Vec::new(),
+        }
+    }
+
+    /// The first correlation id, else the first trace id.
+    pub fn best(found: impl IntoIterator<Item = Self>) -> Option<Self> {
+        found.into_iter().min_by_key(|correlation| correlation.is_trace)
+    }
+
+    pub fn name(&self) -> &'static str {
+        if self.is_trace { "trace id" } else { "correlation id" }
+    }
+
+    fn of_field(key: &str, value: &Value) -> Option<Self> {
+        let text = match value {
+            Value::String(text) => text.trim().to_owned(),
+            Value::Number(number) => number.to_string(),
+            _ => return None,
+        };
+        let key: String = key.to_lowercase().chars().filter(|c| c.is_alphanumeric()).collect();
+        let (id, is_trace) = match key.as_str() {
+            "correlationid" | "xcorrelationid" => (text.as_str(), false),
+            "traceparent" => (text.split('-').nth(1).filter(|id| id.len() == 32)?, true),
+            _ => return None,
+        };
+        // An id of zeros means "not set", and would tie unrelated messages together.
+        if id.chars().all(|c| matches!(c, '0' | '-')) {
+            return None;
+        }
+        let is_hex = id.chars().all(|c| c.is_ascii_hexdigit() || c == '-');
+        Some(Self { id: if is_hex { id.to_lowercase() } else { id.to_owned() }, is_trace })
+    }
+}

@@ -1,0 +1,284 @@
+//! The way of messages through several services, as far as their rows prove it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use uuid::Uuid;
+
+use super::incarnation::Incarnation;
+use super::tables::WorkTable;
+use super::tools::instant::Instant;
+use super::tools::text::first_line;
+use super::work_row::WorkRow;
+
+/// How long a service remembers a receipt by default (facts §1.12).
+const RECEIPTS_KEPT: Duration = Duration::from_secs(30 * 86_400);
+
+pub struct Event {
+    pub event_id: Uuid,
+    pub event_type: String,
+    pub created_at: Instant,
+    /// The work rows of its projections.
+    pub projections: Vec<Uuid>,
+}
+
+/// The rows that one service has of the messages.
+pub struct Evidence {
+    pub service: String,
+    pub dead_letter_home: String,
+    pub now: Instant,
+    pub events: Vec<Event>,
+    /// When deduplication first saw each message; `None` where the service keeps no such record.
+    pub receipts: Option<Vec<(Uuid, Instant)>>,
+    pub work: Vec<WorkRow>,
+    pub dead: Vec<Incarnation>,
+    /// Rows that could not be read, as sentences.
+    pub unread: Vec<String>,
+}
+
+/// What happened. Steps of the same time are shown in this order.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Stage {
+    Made,
+    /// The service has the event, and nothing shows whether it made it.
+    Stored,
+    Waits,
+    Published,
+    Received,
+    Failing,
+    Died,
+    Recovered,
+}
+
+impl Stage {
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Made => "made",
+            Self::Stored => "stored",
+            Self::Waits => "waits to be published",
+            Self::Published => "published",
+            Self::Received => "received",
+            Self::Failing => "failing",
+            Self::Died => "died",
+            Self::Recovered => "recovered",
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct Step {
+    pub profile: String,
+    pub service: String,
+    pub stage: Stage,
+    pub message_id: Uuid,
+    pub message_type: Option<String>,
+    pub dead_letter_id: Option<Uuid>,
+    pub detail: Option<String>,
+    /// `None` where no row records it.
+    pub time: Option<Instant>,
+    /// Where it stands among the others, also without a time.
+    position: Instant,
+}
+
+impl Step {
+    fn saying(self, detail: impl Into<String>) -> Self {
+        Self { detail: Some(detail.into()), ..self }
+    }
+
+    fn untimed(self) -> Self {
+        Self { time: None, ..self }
+    }
+}
+
+/// Whether a row has failed and is not done yet.
+pub fn is_failing(row: &WorkRow) -> bool {
+    row.processed_at.is_none() && (row.status.is_failed() || row.error.is_some())
+}
+
+/// The steps of the messages, oldest first. Each service comes with the name of its profile.
+pub fn steps(services: &[(String, Evidence)], messages: &[Uuid]) -> Vec<Step> {
+    let mut steps = Vec::new();
+    let mut shared = BTreeSet::new();
+    let types: BTreeMap<Uuid, &str> = services.iter().flat_map(|(_, rows)| rows.types()).collect();
+    for &id in messages {
+        let message_type = types.get(&id).copied();
+        let visits: Vec<Visit<'_>> =
+            services.iter().map(|(profile, rows)| Visit { profile, rows, id, message_type }).collect();
+        let only_one_sender = visits.iter().filter(|visit| visit.may_have_sent()).count() == 1;
+        for (at, visit) in visits.iter().enumerate() {
+            let is_sender = only_one_sender && visit.may_have_sent();
+            steps.extend(visit.origin(is_sender));
+            let elsewhere = visits.iter().enumerate().filter(|(other, _)| is_sender && *other != at);
+            let arrival = elsewhere.filter_map(|(_, other)| Some((other.arrived_by()?, other.profile))).min();
+            steps.extend(visit.publication(arrival));
+            steps.extend(visit.receipt());
+            steps.extend(visit.pending());
+            // Services of era B share their dead letters, so each of them finds the same ones.
+            let deaths = visit.deaths().into_iter();
+            steps.extend(deaths.filter(|step| {
+                visit.owns_dead_letters() || shared.insert((step.dead_letter_id, step.stage))
+            }));
+        }
+    }
+    steps.sort_by_key(|step| (step.position, step.stage));
+    steps
+}
+
+impl Evidence {
+    fn types(&self) -> impl Iterator<Item = (Uuid, &str)> {
+        let dead = self.dead.iter().map(|row| (row.letter.source_id, row.letter.message_type.as_str()));
+        let work = self.work.iter().filter_map(|row| Some((row.message_id, row.message_type.as_deref()?)));
+        let events = self.events.iter().map(|event| (event.event_id, event.event_type.as_str()));
+        dead.filter(|(_, name)| *name != "unknown").chain(work).chain(events)
+    }
+}
+
+/// One message in one service.
+struct Visit<'a> {
+    profile: &'a str,
+    rows: &'a Evidence,
+    id: Uuid,
+    message_type: Option<&'a str>,
+}
+
+impl Visit<'_> {
+    fn step(&self, stage: Stage, time: Instant) -> Step {
+        Step {
+            profile: self.profile.to_owned(),
+            service: self.rows.service.clone(),
+            stage,
+            message_id: self.id,
+            message_type: self.message_type.map(str::to_owned),
+            dead_letter_id: None,
+            detail: None,
+            time: Some(time),
+            position: time,
+        }
+    }
+
+    fn row(&self, table: WorkTable) -> Option<&WorkRow> {
+        self.rows.work.iter().find(|row| row.table == table && row.message_id == self.id)
+    }
+
+    fn stored_at(&self) -> Option<Instant> {
+        self.rows.events.iter().find(|event| event.event_id == self.id).map(|event| event.created_at)
+    }
+
+    fn owns_dead_letters(&self) -> bool {
+        self.rows.dead_letter_home == self.rows.service
+    }
+
+    /// When it first died in a table. A shared dead letter does not say in which service, so it does not count.
+    fn died_in(&self, table: &str) -> Option<Instant> {
+        let letters = self.rows.dead.iter().map(|row| &row.letter);
+        let letters = letters.filter(|letter| letter.source_id == self.id && letter.source_table == table);
+        letters.map(|letter| letter.dead_lettered_at).min().filter(|_| self.owns_dead_letters())
+    }
+
+    fn received_at(&self) -> Option<Instant> {
+        let seen =
+            self.rows.receipts.iter().flatten().filter(|(id, _)| *id == self.id).map(|(_, time)| *time);
+        seen.chain(self.row(WorkTable::Inbox).map(|row| row.created_at)).min()
+    }
+
+    /// The earliest sign that the broker had it for this service.
+    fn arrived_by(&self) -> Option<Instant> {
+        [self.received_at(), self.died_in("wh_inbox"), self.died_in("broker")].into_iter().flatten().min()
+    }
+
+    /// The earliest sign that it was in the outbox.
+    fn queued_by(&self) -> Option<Instant> {
+        self.row(WorkTable::Outbox)
+            .map(|row| row.created_at)
+            .into_iter()
+            .chain(self.died_in("wh_outbox"))
+            .min()
+    }
+
+    /// A receiver stores the event too, so an event counts only where a receipt would still be known, and there is none.
+    fn may_have_sent(&self) -> bool {
+        let recent = self.stored_at().is_some_and(|time| time > self.rows.now.saturating_sub(RECEIPTS_KEPT));
+        self.queued_by().is_some() || (recent && self.rows.receipts.is_some() && self.arrived_by().is_none())
+    }
+
+    fn origin(&self, is_sender: bool) -> Option<Step> {
+        let first = self.stored_at().into_iter().chain(self.queued_by()).min()?;
+        if self.arrived_by().is_some_and(|arrived| arrived <= first) {
+            return None;
+        }
+        if self.died_in("wh_outbox") == Some(first) {
+            // A dead letter does not keep the time of its row.
+            return Some(self.step(Stage::Made, first).untimed());
+        }
+        Some(if is_sender || self.queued_by().is_some() {
+            self.step(Stage::Made, first)
+        } else {
+            self.step(Stage::Stored, first).saying("no row shows whether it was made here")
+        })
+    }
+
+    /// A published row is deleted, except in debug mode. Then only its arrival elsewhere shows that it was published.
+    fn publication(&self, arrival: Option<(Instant, &str)>) -> Option<Step> {
+        let kept = self.row(WorkTable::Outbox).filter(|row| row.coalesce_group.is_none());
+        if let Some(time) = kept.and_then(|row| row.processed_at) {
+            return Some(self.step(Stage::Published, time));
+        }
+        let (time, profile) = arrival?;
+        Some(self.step(Stage::Published, time).untimed().saying(format!("it reached {profile}")))
+    }
+
+    fn receipt(&self) -> Option<Step> {
+        let first = self.received_at().into_iter().chain(self.died_in("wh_inbox")).min()?;
+        Some(Step {
+            time: self.received_at().filter(|time| *time == first),
+            detail: self
+                .row(WorkTable::Inbox)
+                .map(|row| format!("in the inbox: {}", row.state(self.rows.now).name())),
+            ..self.step(Stage::Received, first)
+        })
+    }
+
+    /// What holds now. No row says since when, so these steps come last.
+    fn pending(&self) -> Vec<Step> {
+        let mut steps = Vec::new();
+        for row in self.rows.work.iter().filter(|row| row.event_id.unwrap_or(row.message_id) == self.id) {
+            let step = |stage: Stage| self.step(stage, Instant::Infinity).untimed();
+            let place = row.perspective_name.as_deref().unwrap_or(row.table.name());
+            let state = row.state(self.rows.now).name();
+            if is_failing(row) {
+                steps.push(
+                    step(Stage::Failing).saying(format!("{place}, {state}: {}", error(row.error.as_deref()))),
+                );
+            } else if row.table == WorkTable::Outbox && row.processed_at.is_none() {
+                steps.push(step(Stage::Waits).saying(format!("in the outbox: {state}")));
+            }
+        }
+        steps
+    }
+
+    fn deaths(&self) -> Vec<Step> {
+        let mut steps = Vec::new();
+        for row in self.rows.dead.iter().filter(|row| row.event_id.unwrap_or(row.letter.source_id) == self.id)
+        {
+            let letter = &row.letter;
+            let step = |stage: Stage, time: Instant| Step {
+                service: self.rows.dead_letter_home.clone(),
+                dead_letter_id: Some(letter.dead_letter_id),
+                ..self.step(stage, time)
+            };
+            let place =
+                letter.perspective_name.as_deref().unwrap_or(letter.source_table.trim_start_matches("wh_"));
+            let detail = format!("{place}: {}", error(letter.error_text.as_deref()));
+            steps.push(step(Stage::Died, letter.dead_lettered_at).saying(detail));
+            // The service also marks a discarded dead letter as recovered. Only the note tells them apart.
+            let note = row.operator_notes.as_deref().and_then(|notes| notes.lines().next_back());
+            let detail = note.map(|note| format!("last note: {note}"));
+            steps.extend(letter.recovered_at.map(|time| Step { detail, ..step(Stage::Recovered, time) }));
+        }
+        steps
+    }
+}
+
+fn error(text: Option<&str>) -> &str {
+    text.map_or("no error was recorded", first_line)
+}

@@ -1,0 +1,97 @@
+//! A window of time, cut into periods that begin at round times, and counts by period.
+
+use std::time::Duration;
+
+use super::instant::Instant;
+
+/// The most whole periods of a window: so many bars can still be told apart on a phone.
+const PERIODS: u64 = 48;
+const ROUND_MINUTES: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440];
+
+#[derive(Clone, Debug)]
+pub struct Window {
+    pub since: Instant,
+    /// The first moment that is outside.
+    pub until: Instant,
+    /// The length of a period. The first and the last may be shorter.
+    pub step: Duration,
+    /// `since`, the times at which a period follows another, and `until`.
+    pub edges: Vec<Instant>,
+}
+
+/// Counts by the periods of a window.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Series {
+    pub before: i64,
+    pub periods: Vec<i64>,
+    pub after: i64,
+}
+
+impl Series {
+    pub fn total(&self) -> i64 {
+        self.before + self.periods.iter().sum::<i64>() + self.after
+    }
+}
+
+impl Window {
+    /// `None` unless both times are finite and `since` is the earlier one.
+    pub fn new(since: Instant, until: Instant) -> Option<Self> {
+        until.since(since).filter(|length| !length.is_zero())?;
+        let whole = Self { since, until, step: Duration::ZERO, edges: Vec::new() };
+        let (step, inner) = whole.round_times(PERIODS, 0);
+        Some(Self { step, edges: [vec![since], inner, vec![until]].concat(), ..whole })
+    }
+
+    pub fn length(&self) -> Duration {
+        self.until.since(self.since).unwrap_or_default()
+    }
+
+    /// A round step, and up to `most` times inside the window that are round on a clock `offset` seconds ahead of UTC.
+    pub fn round_times(&self, most: u64, offset: i32) -> (Duration, Vec<Instant>) {
+        let least = self.length().as_secs().div_ceil(60 * most);
+        let minutes = ROUND_MINUTES.into_iter().find(|round| *round >= least);
+        let step = Duration::from_secs(60 * minutes.unwrap_or(least.next_multiple_of(1440)));
+        let on_clock = self.since.unix_micros().unwrap_or(0).saturating_add(i64::from(offset) * 1_000_000);
+        let past = on_clock.rem_euclid(i64::try_from(step.as_micros()).unwrap_or(i64::MAX));
+        let first = self.since.saturating_add(step - Duration::from_micros(past.unsigned_abs()));
+        let times = std::iter::successors(Some(first), |time| Some(time.saturating_add(step)));
+        (step, times.take_while(|time| *time < self.until).collect())
+    }
+
+    /// The number of the period of `time`, from 1. Earlier times have 0.
+    pub fn period_of(&self, time: Instant) -> usize {
+        self.edges.partition_point(|edge| *edge <= time)
+    }
+
+    /// Adds up counts, each with the number of its period.
+    pub fn series(&self, counts: impl IntoIterator<Item = (usize, i64)>) -> Series {
+        let mut series = Series { before: 0, periods: vec![0; self.edges.len() - 1], after: 0 };
+        for (period, count) in counts {
+            match period {
+                0 => series.before += count,
+                _ if period > series.periods.len() => series.after += count,
+                _ => series.periods[period - 1] += count,
+            }
+        }
+        series
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(seconds: i64) -> Instant {
+        Instant::from_unix_micros(seconds * 1_000_000)
+    }
+
+    #[test]
+    fn a_window_has_its_beginning_and_not_its_end() {
+        let window = Window::new(at(30), at(180)).unwrap();
+        assert_eq!(window.edges, [30, 60, 120, 180].map(at));
+        let series = window.series([29, 30, 60, 119, 180].map(|time| (window.period_of(at(time)), 1)));
+        assert_eq!(series, Series { before: 1, periods: vec![1, 2, 0], after: 1 });
+        assert!(Window::new(at(30), at(30)).is_none());
+        assert!(Window::new(at(7), at(2_000_000_000)).unwrap().edges.len() <= 50);
+    }
+}

@@ -1,0 +1,147 @@
+//! A change is about one service. For a fleet it is only tried as a dry run, and printed as a command for each service.
+
+use super::{Fleet, heading};
+use crate::context::{Context, Previewed};
+use crate::domain::printed::Command;
+use crate::domain::tools::text::escape_terminal;
+use crate::error::{Error, ExitStatus, Result};
+use crate::ui::{Remark, Transcript, output_failure};
+use crate::view::{Column, Format, Kind, Layout, Shape, Summary, Writer, wrap};
+
+/// What a change would do in one service.
+pub struct Proposal {
+    profile: String,
+    items: Option<u64>,
+    /// `None` if every item would be skipped.
+    command: Option<String>,
+    dry_run: Vec<String>,
+}
+
+impl Fleet<'_> {
+    /// Runs `dry_run` everywhere, and prints `command` for each service that has something to change.
+    ///
+    /// If there is any, the exit code is 5, because a script must not take this for the change.
+    pub fn propose(
+        &mut self,
+        command: &Command,
+        dry_run: impl AsyncFn(&mut Context<'_>) -> Result<ExitStatus> + Sync,
+    ) -> Result<ExitStatus> {
+        self.console.layout().shown(&KIND)?;
+        if self.launch.argv.iter().any(|word| word == "-") {
+            let read = self.console.stdin().read_to_end(&mut self.input);
+            read.map_err(|error| Error::usage("could not read standard input").because(error))?;
+            self.console.note("each command needs the same ids on its standard input");
+        }
+        let for_people = self.layout.is_for_people() && self.layout.columns.is_none();
+        let width = self.layout.width.filter(|_| for_people).map(|width| width.saturating_sub(2));
+        self.layout =
+            Layout { format: Format::Table, columns: None, colour: false, width, ..self.layout.clone() };
+        let answers = self.ask(async |context| {
+            match dry_run(context).await {
+                Ok(_) => {}
+                // This is an answer: the service lacks the saga, say, or has another count than `--expect`.
+                Err(refusal) if refusal.status() == ExitStatus::Conflict => {
+                    context.console.warn(&refusal.with_causes());
+                    context.previewed = Some(Previewed { skipped: 1, ..Previewed::default() });
+                }
+                Err(error) => return Err(error),
+            }
+            Ok((context.previewed, command.line()))
+        });
+        let any_unknown =
+            answers.iter().filter_map(|answer| answer.value.0).any(|previewed| previewed.unknown > 0);
+        let (mut proposals, mut untouched) = (Vec::new(), Vec::new());
+        for (member, answer) in self.members.iter_mut().filter(|member| member.failure.is_none()).zip(answers)
+        {
+            let (previewed, command) = answer.value;
+            let transcript = std::mem::take(&mut member.transcript);
+            if previewed.is_some_and(|previewed| previewed.ready + previewed.skipped == 0) {
+                untouched.push(answer.profile);
+                continue;
+            }
+            let items = previewed.map(|previewed| previewed.ready);
+            let command = (items != Some(0)).then_some(command);
+            proposals.push(Proposal {
+                profile: answer.profile,
+                items,
+                command,
+                dry_run: lines(transcript, &self.layout)?,
+            });
+        }
+        match for_people {
+            true => self.console.print(&text(&proposals))?,
+            false => self.emit(&KIND, &proposals, Summary::new())?,
+        }
+        if !untouched.is_empty() {
+            self.console.note(&format!("nothing to change in {}", untouched.join(", ")));
+        }
+        let (status, why) = if proposals.iter().any(|proposal| proposal.command.is_some()) {
+            (ExitStatus::Declined, "a change is about one service, so run each command")
+        } else if !proposals.is_empty() {
+            (ExitStatus::Conflict, "no service would change anything")
+        } else if any_unknown {
+            (ExitStatus::Conflict, "no service that answered has such an id")
+        } else {
+            return Ok(self.status_of_list(0));
+        };
+        self.console.warn(&format!("nothing was changed: {why}"));
+        Ok(status)
+    }
+}
+
+/// Everything that a dry run said, as people would have read it.
+fn lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
+    let wrapped = |line: &str| -> Vec<String> {
+        let (indent, words) = line.split_at(line.len() - line.trim_start().len());
+        let room = layout.width.unwrap_or(usize::MAX).saturating_sub(indent.len());
+        wrap(words, room).iter().map(|part| format!("{indent}{part}")).collect()
+    };
+    let mut out = Vec::new();
+    if let Some(report) = transcript.report {
+        let writer = Writer::new(&mut out, layout.choose(report.outline.clone())?, layout.clone());
+        report.write(writer).map_err(output_failure)?;
+    }
+    let remarks = transcript.remarks.iter().flat_map(|(remark, text)| {
+        let label = if *remark == Remark::Warning { "warning: " } else { "" };
+        wrapped(&format!("{label}{}", escape_terminal(text)))
+    });
+    let table = String::from_utf8_lossy(&out);
+    Ok(transcript
+        .text
+        .lines()
+        .flat_map(wrapped)
+        .chain(table.lines().map(str::to_owned))
+        .chain(remarks)
+        .collect())
+}
+
+/// The commands stand together at the end, where they can be copied.
+fn text(proposals: &[Proposal]) -> String {
+    let mut text = String::new();
+    for proposal in proposals {
+        text += &heading(&proposal.profile);
+        text.extend(proposal.dry_run.iter().map(|line| format!("  {line}\n")));
+        text.push('\n');
+    }
+    text.extend(proposals.iter().filter_map(|proposal| Some(format!("{}\n", proposal.command.as_ref()?))));
+    text
+}
+
+pub static KIND: Kind<Proposal> = Kind {
+    name: "fleet-commands",
+    version: 1,
+    doc: "What a change would do in one service of a fleet",
+    columns: &[
+        Column::new("profile", "the profile of the service").shows(|row| row.profile.as_str().into()),
+        Column::new("items", "how many items would be changed at the most; null if that is not known")
+            .right()
+            .shows(|row| row.items.map(u64::cast_signed).into()),
+        Column::new("command", "makes the change there; null if every item would be skipped")
+            .whole()
+            .shows(|row| row.command.clone().into()),
+        Column::new("dry_run", "the lines of its dry run").whole().shows(|row| row.dry_run.clone().into()),
+    ],
+    id: "command",
+    shape: Shape::Advice,
+    summary: &[super::SUMMARY],
+};

@@ -1,0 +1,120 @@
+//! What each command does with `--fleet`.
+
+use clap::Parser;
+
+use crate::cli::{Cli, Command};
+use crate::commands::overview::Overview;
+use crate::commands::{self, audit, dlq, message, poison, saga, stream};
+use crate::context::Context;
+use crate::domain::printed::{self, command, is_change, quote};
+use crate::error::{Error, ExitStatus, Result};
+use crate::fleet::Fleet;
+use crate::launch::Launch;
+use crate::ui::Console;
+use crate::view::Outline;
+
+/// `path` names the command, such as `dlq list`.
+pub(super) fn run(
+    name: &str,
+    command: Command,
+    path: &str,
+    launch: Launch,
+    console: &mut Console,
+) -> Result<ExitStatus> {
+    let argv = launch.argv.clone();
+    let mut fleet = Fleet::new(name, launch, console)?;
+    let status = match command {
+        // It has its own exit codes, and a database that does not answer is one of its findings.
+        Command::Check(check) => return check.run_fleet(&mut fleet),
+        Command::Metrics(metrics) => metrics.run_fleet(&mut fleet),
+        Command::Report(report) => report.run_fleet(&mut fleet),
+        Command::Dlq(dlq::Command::Groups(groups)) => groups.run_fleet(&mut fleet),
+        Command::Message(message::Command::Show(show)) => show.run_fleet(&mut fleet),
+        // An operation is recorded in one database.
+        Command::Operation(_) | Command::Undo(_) if is_change(path) => Err(fleet
+            .needs_profile(path)
+            .hint(format!("see which profile has it: {}", command!("audit list").line()))),
+        // These bring a message, which must not end up in every service.
+        Command::Dlq(dlq::Command::Edit(_) | dlq::Command::Import(_)) => Err(fleet.needs_profile(path)),
+        // Even its dry run records findings.
+        Command::Reconcile(_) => Err(fleet.needs_profile(path)),
+        _ if is_change(path) => propose(&mut fleet, &argv),
+        _ => {
+            let outline = merged_report(path).ok_or_else(|| fleet.needs_profile(path))?;
+            fleet.look(outline, async |context| run_line(&argv, context).await)
+        }
+    }?;
+    Ok(fleet.conclude(status))
+}
+
+/// The commands that run unchanged on each database, with the reports that are then merged.
+fn merged_report(path: &str) -> Option<Outline> {
+    Some(match path {
+        "" | "overview" => commands::overview::KIND.outline(),
+        "find" => commands::find::KIND.outline(),
+        "backlog" => commands::backlog::KIND.outline(),
+        "doctor" => commands::doctor::KIND.outline(),
+        "dlq list" => dlq::list::KIND.outline(),
+        "dlq due" => dlq::due::KIND.outline(),
+        "dlq histogram" => dlq::histogram::KIND.outline(),
+        "poison list" => poison::list::KIND.outline(),
+        "poison histogram" => poison::histogram::KIND.outline(),
+        "stream blocked" => stream::blocked::KIND.outline(),
+        "saga list" => saga::list::KIND.outline(),
+        "saga stuck" => saga::stuck::KIND.outline(),
+        "audit list" | "operation list" => audit::list::KIND.outline(),
+        "migrate status" => commands::migrate::status::KIND.outline(),
+        _ => return None,
+    })
+}
+
+/// Parses the command line again, because running a command consumes it.
+async fn run_line(argv: &[String], context: &mut Context<'_>) -> Result<ExitStatus> {
+    let cli = Cli::try_parse_from(argv).map_err(|error| crate::help::explain(&Cli::whole(), &error))?;
+    Box::pin(cli.command.unwrap_or(Command::Overview(Overview::default())).run(context)).await
+}
+
+fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
+    // After `--`, a `--dry-run` would be read as an id, and the change would be made.
+    if argv.iter().any(|word| word == "--") {
+        return Err(Error::usage("a change with --fleet takes no `--`").hint("leave it out"));
+    }
+    let mut dry_run = without(argv, &["--dry-run", "--plan-only", "--follow", "--report"], &[]);
+    dry_run.push("--dry-run".to_owned());
+    let words = without(&argv[1..], &["--dry-run"], &["--fleet", "--schema", "--output", "-o", "--columns"]);
+    let words: Vec<String> = words.iter().map(|word| quote(word)).collect();
+    let status = fleet.propose(&printed::Command::new(words.join(" ")), async |context| {
+        run_line(&dry_run, context).await
+    })?;
+    // As for one database, a dry run succeeds whatever it finds.
+    let only_asks = argv.iter().any(|word| word == "--dry-run");
+    Ok(if only_asks && status != ExitStatus::Empty { ExitStatus::Ok } else { status })
+}
+
+/// A command line without some `switches`, and without some `options` and their values.
+fn without(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> {
+    let (mut words, mut kept) = (argv.iter(), Vec::new());
+    while let Some(word) = words.next() {
+        let is_joined = |option: &&str| {
+            word.strip_prefix(option).is_some_and(|value| value.starts_with('=') || !option.starts_with("--"))
+        };
+        if options.contains(&word.as_str()) {
+            words.next();
+        } else if !switches.contains(&word.as_str()) && !options.iter().any(is_joined) {
+            kept.push(word.clone());
+        }
+    }
+    kept
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_option_is_removed_with_its_value_in_every_spelling() {
+        let argv = "--fleet a replay --fleet=a -ojson -o json --fleets --dry-run --all".split(' ');
+        let argv: Vec<String> = argv.map(str::to_owned).collect();
+        assert_eq!(without(&argv, &["--dry-run"], &["--fleet", "-o"]), ["replay", "--fleets", "--all"]);
+    }
+}

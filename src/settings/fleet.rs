@@ -1,0 +1,66 @@
+//! Fleets: named groups of profiles, written as `[fleet.shop] profiles = ["orders", "payments"]`.
+
+use serde::Deserialize;
+use serde::de::IntoDeserializer;
+use toml::de::{DeTable, DeValue};
+
+use super::demo::DEMO_PROFILES;
+use super::env::Env;
+use super::file::{self, Fault, key_problems, wrong_type};
+use super::problems::Problems;
+use crate::error::{Error, Result};
+
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct FleetFile {
+    #[serde(default)]
+    profiles: Vec<String>,
+}
+
+/// The profiles of a fleet, in the order of the configuration.
+pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
+    let mut problems = Problems::default();
+    let mut fleets = file::load(env, &mut problems).unwrap_or_default().fleets;
+    if let Some(problem) = problems.into_first() {
+        return Err(problem);
+    }
+    if let Some(fleet) = fleets.remove(name) {
+        return Ok(fleet.profiles);
+    }
+    let known: Vec<String> = fleets.into_keys().collect();
+    Err(Error::config(format!("there is no fleet `{name}`")).hint(match known.is_empty() {
+        true => format!(
+            "add `[fleet.{name}]` with `profiles = [\"orders\", \"payments\"]` to the configuration file"
+        ),
+        false => format!("choose from: {}", known.join(", ")),
+    }))
+}
+
+/// The names of all fleets. There are none if the configuration has a mistake.
+pub fn fleet_names(env: &Env) -> Vec<String> {
+    file::load(env, &mut Problems::default()).unwrap_or_default().fleets.into_keys().collect()
+}
+
+pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fault>) {
+    for (name, fleet) in fleets.iter() {
+        let (at, path) = (name.span().start, format!("fleet.{}", name.get_ref()));
+        let DeValue::Table(keys) = fleet.get_ref() else {
+            faults.push(wrong_type(at, &path, fleet.get_ref(), "a table"));
+            continue;
+        };
+        key_problems::<FleetFile>(keys, &path, faults);
+        let Ok(FleetFile { profiles }) = FleetFile::deserialize(fleet.clone().into_deserializer()) else {
+            continue;
+        };
+        if profiles.is_empty() {
+            faults.push(Fault::new(at, format!("{path} has no profiles")));
+        }
+        for (index, profile) in profiles.iter().enumerate() {
+            if profiles[..index].contains(profile) {
+                faults.push(Fault::new(at, format!("{path} names the profile `{profile}` twice")));
+            } else if !known.iter().chain(&DEMO_PROFILES).any(|known| known == profile) {
+                faults.push(Fault::new(at, format!("{path} names the unknown profile `{profile}`")));
+            }
+        }
+    }
+}

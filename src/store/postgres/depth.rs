@@ -1,0 +1,56 @@
+//! How much of a very large table a store reads, and what it has left out. `service/parts.rs` chooses the parts.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use uuid::Uuid;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Depth {
+    #[default]
+    Complete,
+    /// A scan of a very large table reads at most about this many rows.
+    Bounded(i32),
+}
+
+/// The depth of a store. Each transaction gets a copy with edges of its own.
+#[derive(Clone, Debug, Default)]
+pub(in crate::store) struct Bounds {
+    pub depth: Depth,
+    /// The id at which a part ends, by the comparison that selects the part.
+    pub edges: BTreeMap<&'static str, Uuid>,
+    left_out: Arc<Mutex<BTreeSet<String>>>,
+}
+
+impl Bounds {
+    pub fn new(depth: Depth) -> Self {
+        Self { depth, ..Self::default() }
+    }
+
+    pub fn leave_out(&self, what: String) {
+        self.left_out.lock().unwrap_or_else(PoisonError::into_inner).insert(what);
+    }
+
+    pub fn left_out(&self) -> Vec<String> {
+        self.left_out.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+    }
+}
+
+/// Restricts the first scan of a table in a statement to a range of ids. Later look-ups still see the whole table.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::store) struct Cut {
+    /// The scan as the statement spells it.
+    pub scan: &'static str,
+    /// A column and an operator.
+    pub comparison: &'static str,
+    pub edge: Uuid,
+}
+
+impl Cut {
+    /// The planner treats the join as a plain condition. As text, it costs nothing where no table is large.
+    pub fn apply(self, sql: &str) -> String {
+        let Self { scan, comparison, edge } = self;
+        debug_assert!(sql.contains(scan), "the statement has no {scan}");
+        sql.replacen(scan, &format!("{scan} JOIN (SELECT) AS part ON {comparison} '{edge}'::uuid"), 1)
+    }
+}

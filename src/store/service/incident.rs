@@ -1,0 +1,105 @@
+//! Counts what happened within a window of time. Each function scans a table, so the caller sets a time limit.
+
+use sqlx::FromRow;
+
+use super::filters::on_inbox;
+use crate::domain::tables::WorkTable;
+use crate::domain::tools::window::{Series, Window};
+use crate::error::Result;
+use crate::store::postgres::read::{ReadTx, statement};
+
+#[derive(FromRow)]
+struct PeriodRow {
+    period: i32,
+    count: i64,
+    #[sqlx(default)]
+    recovered: i64,
+}
+
+/// Dead letters by when they died.
+pub struct Deaths {
+    pub recovered: Series,
+    pub not_recovered: Series,
+}
+
+/// A tenant, or one customer of a tenant, with its dead letters.
+#[derive(FromRow)]
+pub struct Affected {
+    pub tenant: Option<String>,
+    /// `None` in the row of a whole tenant.
+    pub customer: Option<String>,
+    pub count: i64,
+    pub not_recovered: i64,
+    /// How many tenants, or customers, there are without the limit.
+    pub among: i64,
+}
+
+/// The amounts of one currency in the bodies of dead letters.
+#[derive(FromRow)]
+pub struct BodySum {
+    /// Whether this is the sum over only the messages that were not recovered.
+    pub not_recovered: bool,
+    pub currency: Option<String>,
+    pub amount: Option<String>,
+    pub counted: i64,
+    pub unknown: i64,
+}
+
+pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<Deaths> {
+    tx.capabilities().require_dead_letters()?;
+    let count = statement(sql!("service/incident/deaths.sql"))
+        .bind(window.since)
+        .bind(window.until)
+        .bind(edges(window));
+    let rows: Vec<PeriodRow> = tx.rows("count the dead letters", count).await?;
+    Ok(Deaths {
+        recovered: series(window, &rows, |row| row.recovered),
+        not_recovered: series(window, &rows, |row| row.count - row.recovered),
+    })
+}
+
+/// The rows of a table that are unprocessed now, by when they were stored.
+pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> Result<Series> {
+    let split = tx.capabilities().split_inbox();
+    let sql = match table {
+        WorkTable::Outbox => {
+            concat!(sql!("service/overview/rows_outbox.sql"), sql!("service/incident/backlog.sql"))
+        }
+        WorkTable::Inbox => {
+            on_inbox!(split, sql!("service/overview/rows_inbox.sql"), sql!("service/incident/backlog.sql"))
+        }
+        WorkTable::Perspective => {
+            concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/incident/backlog.sql"))
+        }
+    };
+    let rows: Vec<PeriodRow> = tx.rows("count the backlog", statement(sql).bind(edges(window))).await?;
+    Ok(series(window, &rows, |row| row.count))
+}
+
+/// Up to `limit` tenants and as many customers, those with the most dead letters first.
+pub async fn affected(tx: &mut ReadTx<'_>, window: &Window, limit: i64) -> Result<Vec<Affected>> {
+    tx.capabilities().require_dead_letters()?;
+    let count =
+        statement(sql!("service/incident/affected.sql")).bind(window.since).bind(window.until).bind(limit);
+    tx.rows("count the dead letters by customer", count).await
+}
+
+/// Sums amounts by currency. The paths begin at the envelope.
+pub async fn money(
+    tx: &mut ReadTx<'_>,
+    window: &Window,
+    amount: Vec<String>,
+    currency: Option<Vec<String>>,
+) -> Result<Vec<BodySum>> {
+    tx.capabilities().require_dead_letters()?;
+    let sum = statement(sql!("service/incident/money.sql")).bind(window.since).bind(window.until);
+    tx.rows("sum the amounts", sum.bind(amount).bind(currency)).await
+}
+
+fn edges(window: &Window) -> Vec<String> {
+    window.edges.iter().map(ToString::to_string).collect()
+}
+
+fn series(window: &Window, rows: &[PeriodRow], count: fn(&PeriodRow) -> i64) -> Series {
+    window.series(rows.iter().map(|row| (usize::try_from(row.period).unwrap_or(0), count(row))))
+}

@@ -1,0 +1,22 @@
+-- needs: wh_dead_letters
+-- Sums the amounts in the bodies of dead letters by currency: of all messages, and of those that were not recovered. A
+-- message counts once, with the amount of its last dead letter. Only what looks like the code of a currency leaves the
+-- database, so that a wrong path does not copy texts from the bodies.
+-- $1 since  $2 until  $3 path of the amount in the envelope  $4 path of the currency (null: none)
+WITH messages AS (
+    SELECT DISTINCT ON (d.source_id) d.envelope #>> $3::text[] AS amount, d.envelope #>> $4::text[] AS currency,
+           bool_and(d.recovered_at IS NOT NULL OR d.recovery_status = 3) OVER (PARTITION BY d.source_id) AS recovered
+    FROM wh_dead_letters AS d
+    WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2
+    ORDER BY d.source_id, d.dead_lettered_at DESC, d.dead_letter_id DESC
+), amounts AS MATERIALIZED (
+    SELECT CASE WHEN length(m.amount) <= 40 AND m.amount ~ '^[-+]?[0-9]+([.][0-9]+)?$' THEN m.amount::numeric END AS amount,
+           CASE WHEN m.currency ~ '^([A-Za-z]{3}|[A-Z]{4}|[0-9]{3})$' THEN upper(m.currency) END AS currency, m.recovered
+    FROM messages AS m
+)
+SELECT part.not_recovered, a.currency, sum(a.amount)::text AS amount, count(a.amount) AS counted,
+       count(*) - count(a.amount) AS unknown
+FROM amounts AS a
+JOIN (VALUES (false), (true)) AS part (not_recovered) ON NOT (part.not_recovered AND a.recovered)
+GROUP BY 1, 2
+ORDER BY 1, 2

@@ -1,0 +1,136 @@
+//! Finds the messages that share a correlation, and the rows that one service has of them.
+
+use std::collections::BTreeSet;
+use std::time::{Duration, Instant as Clock};
+
+use serde_json::Value;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use super::filters::on_events;
+use super::{incarnations, work_rows};
+use crate::domain::correlation::Correlation;
+use crate::domain::journey::{Event, Evidence};
+use crate::domain::tools::instant::Instant;
+use crate::domain::trace::MessageTrace;
+use crate::error::Result;
+use crate::store::postgres::read::{Decoded, ReadTx, Statement, columns, statement};
+
+/// How far before and after a message to search, in seconds. The range widens in steps, so that a busy service still
+/// yields the nearest messages.
+pub const REACHES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
+/// A search stops at this many rows.
+const ENOUGH: usize = 200;
+
+/// A message with its metadata and hops.
+type Headers = (Uuid, Json<Value>);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Place {
+    /// Event store, outbox and inbox.
+    Messages,
+    DeadLetters,
+}
+
+#[derive(Debug, Default)]
+pub struct Related {
+    pub ids: BTreeSet<Uuid>,
+    /// The widest of [`REACHES`] that was searched in full, or 0.
+    pub reach: u64,
+}
+
+fn headers(tx: &ReadTx<'_>, place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement<'static> {
+    let sql = match place {
+        Place::Messages => {
+            on_events!(tx.capabilities().table("wh_event_body"), sql!("service/journey/messages.sql"))
+        }
+        Place::DeadLetters => sql!("service/journey/dead_letters.sql"),
+    };
+    let quoted = Value::from(text).to_string();
+    statement(sql).bind(first).bind(last).bind(quoted[1..quoted.len() - 1].to_owned()).bind(ENOUGH as i64)
+}
+
+/// The correlation of a message. The work of a projection has that of its event.
+pub async fn correlation(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Correlation>> {
+    let id = trace.event_id().unwrap_or(trace.message_id);
+    let dead = trace.dead.iter().find(|row| row.letter.source_id == id);
+    let dead = dead.map(|row| (Place::DeadLetters, row.letter.dead_letter_id));
+    let mut found = Vec::new();
+    for (place, id) in [(Place::Messages, id)].into_iter().chain(dead) {
+        let find = headers(tx, place, [id, id], "");
+        let rows: Vec<Headers> = tx.rows("read the correlation", find).await?;
+        found.extend(rows.iter().flat_map(|(_, headers)| Correlation::all_in(&headers.0)));
+    }
+    Ok(Correlation::best(found))
+}
+
+/// Searches around a time, in milliseconds since 1970, until `end`. Running out of time is not an error.
+///
+/// No index finds a correlation, but ids begin with their time, so a range of the primary key bounds the search.
+pub async fn related(
+    tx: &mut ReadTx<'_>,
+    place: Place,
+    correlation: &Correlation,
+    around: i64,
+    end: Clock,
+) -> Result<Related> {
+    let first_id_at = |millis: i64| Uuid::from_u128((millis.clamp(0, (1 << 48) - 1) as u128) << 80);
+    let mut related = Related::default();
+    for reach in REACHES {
+        let left = end.saturating_duration_since(Clock::now());
+        // A shorter limit could cancel the statement that lifts it.
+        if left < Duration::from_millis(20) {
+            break;
+        }
+        let millis = reach as i64 * 1_000;
+        let find =
+            headers(tx, place, [around - millis, around + millis + 1].map(first_id_at), &correlation.id);
+        let Some(rows) = tx.rows_within::<Headers>(Some(left), "search for the correlation", find).await?
+        else {
+            break;
+        };
+        let sharing =
+            rows.iter().filter(|(_, headers)| Correlation::all_in(&headers.0).contains(correlation));
+        related.ids.extend(sharing.map(|(id, _)| *id));
+        if rows.len() == ENOUGH {
+            break;
+        }
+        related.reach = reach;
+    }
+    Ok(related)
+}
+
+/// The rows of some messages and of their projections.
+pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence> {
+    let doing = "follow the messages";
+    let of_messages = |sql: &'static str| statement(sql).bind(messages.to_vec());
+    let events: Vec<Event> = tx.rows(doing, of_messages(sql!("service/journey/events.sql"))).await?;
+    let mut receipts: Option<Vec<(Uuid, Instant)>> = None;
+    if tx.capabilities().table("wh_message_deduplication") {
+        receipts = Some(tx.rows(doing, of_messages(sql!("service/journey/receipts.sql"))).await?);
+    }
+    let mut ids = messages.to_vec();
+    ids.extend(events.iter().flat_map(|event| event.projections.iter().copied()));
+    let mut dead = Vec::new();
+    if tx.capabilities().dead_letters() {
+        ids.extend(
+            tx.ids::<Vec<Uuid>>(doing, of_messages(sql!("service/journey/dead_projections.sql"))).await?,
+        );
+        dead = incarnations::of_messages(tx, &ids, false).await?;
+    }
+    let (dead, odd_dead) = Decoded::split(dead);
+    let (work, odd_work) =
+        Decoded::split(work_rows::by_id(tx, &ids).await?.into_iter().map(|(_, row)| row).collect());
+    Ok(Evidence {
+        service: tx.capabilities().service.clone(),
+        dead_letter_home: tx.capabilities().dead_letter_home().to_owned(),
+        now: tx.now(),
+        events,
+        receipts,
+        work,
+        dead,
+        unread: odd_work.iter().chain(&odd_dead).map(ToString::to_string).collect(),
+    })
+}
+
+columns!(Event { event_id, event_type, created_at, projections });

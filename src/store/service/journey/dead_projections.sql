@@ -1,0 +1,7 @@
+-- needs: wh_event_store, wh_dead_letters
+-- The projection work that died of some events, using the stream index.
+-- $1 events
+SELECT DISTINCT d.source_id AS id
+FROM wh_dead_letters AS d
+WHERE d.stream_id = ANY (ARRAY(SELECT e.stream_id FROM wh_event_store AS e WHERE e.event_id = ANY ($1::uuid[])))
+  AND d.source_table = 'wh_perspective_events' AND d.envelope ->> 'event_id' = ANY ($1::uuid[]::text[])

@@ -1,0 +1,287 @@
+//! `--fleet`: several databases give one answer, and one that fails hides no other.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::proxy::Proxy;
+use crate::support::row::Row;
+
+const TIMEOUT: &str = "System.TimeoutException: the broker did not answer";
+
+/// The fleet `shop` has two databases of different eras. The fleet `broken` also has one that does not exist.
+struct Shop {
+    orders: TestDatabase,
+    payments: TestDatabase,
+    config: String,
+}
+
+impl Shop {
+    async fn new() -> Self {
+        let (orders, payments) = (TestDatabase::new(Era::C).await, TestDatabase::new(Era::EPlus).await);
+        for db in [&orders, &payments] {
+            db.insert(Row::live_instance()).await;
+        }
+        let config = format!(
+            "[profile.orders]\nurl = '{}'\n[profile.payments]\nurl = '{}'\n[profile.gone]\nurl = '{}'\n\
+             [fleet.shop]\nprofiles = ['orders', 'payments']\n[fleet.broken]\nprofiles = ['gone', 'orders', 'payments']\n\
+             [fleet.dark]\nprofiles = ['gone']\n",
+            orders.url(),
+            payments.url(),
+            orders.url().replace(orders.name(), "no_such_database"),
+        );
+        Self { orders, payments, config }
+    }
+
+    fn command(&self, line: &str) -> Whizbang {
+        Whizbang::without_database().config(&self.config).args(line.split(' '))
+    }
+
+    fn run(&self, line: &str) -> Output {
+        self.command(line).run()
+    }
+
+    /// Follows the cursor to the end of a list, and returns two fields of each row.
+    fn pages(&self, list: &str, id: &str) -> Vec<Value> {
+        let (mut rows, mut after) = (Vec::new(), String::new());
+        loop {
+            let page = self.run(&format!("{list} --fleet shop -o json{after}")).expect_status(0).json();
+            rows.extend(page["data"].as_array().unwrap().iter().map(|row| json!([row["profile"], row[id]])));
+            let Some(next) = page["page"]["next"].as_str() else { return rows };
+            assert!(rows.len() < 20, "the list does not end: {rows:?}");
+            after = format!(" --after {next}");
+        }
+    }
+}
+
+fn column(rows: &Value, key: &str) -> Value {
+    rows.as_array().unwrap().iter().map(|row| row[key].clone()).collect()
+}
+
+#[tokio::test]
+async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place() {
+    let shop = Shop::new().await;
+    let id = Uuid::from_u128;
+    for (db, ids) in [(&shop.orders, [1, 3, 4]), (&shop.payments, [2, 4, 5])] {
+        for number in ids {
+            db.insert(DeadLetter::outbox().id(id(number))).await;
+        }
+    }
+    let expected =
+        [("payments", 5), ("orders", 4), ("payments", 4), ("orders", 3), ("payments", 2), ("orders", 1)];
+    let expected = expected.map(|(profile, number)| json!([profile, id(number)]));
+    for limit in [1, 2, 4, 50] {
+        assert_eq!(shop.pages(&format!("dlq list --limit {limit}"), "dead_letter_id"), expected, "{limit}");
+    }
+    let table = shop.run("dlq list --fleet shop --limit 1").expect_status(0);
+    assert!(table.stdout.starts_with("PROFILE"), "{table:?}");
+    assert!(table.stderr.contains(&format!("dlq show {} --profile payments", id(5))), "{table:?}");
+    assert_eq!(table.stderr.matches("more follow").count(), 1, "{table:?}");
+    let csv = shop.run("dlq list --fleet shop --limit 1 -o csv --columns dead_letter_id,profile");
+    assert_eq!(csv.stdout, format!("dead_letter_id,profile\r\n{},payments\r\n", id(5)));
+}
+
+#[tokio::test]
+async fn every_look_names_the_database_that_fails_and_shows_the_others() {
+    let shop = Shop::new().await;
+    for (db, profile) in [(&shop.orders, "orders"), (&shop.payments, "payments")] {
+        db.insert(DeadLetter::outbox().error(TIMEOUT)).await;
+        let row = Row::outbox().stream(Uuid::now_v7()).attempts(12).failed("boom").scheduled_in("5m");
+        let id = db.insert(row).await;
+        shop.run(&format!("park {id} --profile {profile} --reason r --yes")).expect_status(0);
+    }
+    for look in [
+        "overview",
+        "find broker",
+        "dlq list",
+        "dlq histogram",
+        "stream blocked",
+        "poison list",
+        "poison histogram",
+        "backlog",
+        "operation list --ended",
+        "audit list",
+        "report --since 1h",
+    ] {
+        let report = shop.run(&format!("{look} --fleet broken -o json")).expect_status(3).json();
+        let profiles = column(&report["data"], "profile").to_string();
+        assert!(profiles.contains("orders") && profiles.contains("payments"), "{look}: {report}");
+        let fleet = &report["summary"]["fleet"];
+        assert_eq!(column(fleet, "answered"), json!([false, true, true]), "{look}");
+        assert_eq!(column(fleet, "exit_code"), json!([8, 0, 0]), "{look}");
+        assert!(fleet[0]["error"].as_str().unwrap().contains("no_such_database"), "{look}");
+        let table = shop.run(&format!("{look} --fleet broken")).expect_status(3);
+        assert!(table.stdout.contains("payments") && table.stderr.contains("error: gone: "), "{table:?}");
+    }
+    assert!(shop.run("--fleet shop").expect_status(0).stdout.contains("--stalled --profile payments"));
+    assert_eq!(shop.run("dlq list --fleet dark").expect_status(8).stdout, "");
+}
+
+#[tokio::test]
+async fn something_found_anywhere_counts_and_empty_means_everywhere() {
+    let shop = Shop::new().await;
+    let stream = Uuid::now_v7();
+    let explain = format!("stream blocked {stream} --fleet shop");
+    let lines = ["dlq list --fleet shop --fail-if-empty", "dlq list --fleet shop --fail-if-found", &explain];
+    assert_eq!(lines.map(|line| shop.run(line).status), [4, 0, 6]);
+    shop.payments.insert(DeadLetter::outbox()).await;
+    shop.payments.insert(Row::outbox().stream(stream).parked()).await;
+    assert_eq!(lines.map(|line| shop.run(line).status), [0, 12, 0]);
+}
+
+#[tokio::test]
+async fn sagas_are_listed_from_the_services_that_have_them() {
+    let mut shop = Shop::new().await;
+    shop.config += "[saga.checkout]\nterminal = ['DONE']\nsla = '30m'\n\
+                    query = \"SELECT 'a' AS saga_id, 'PAID' AS state, timestamptz '2020-01-01' AS started_at\"\n";
+    assert_eq!(
+        shop.pages("saga stuck --limit 1", "saga_id"),
+        [json!(["orders", "a"]), json!(["payments", "a"])]
+    );
+    shop.config += "profiles = ['payments']\n";
+    assert_eq!(shop.pages("saga stuck", "saga_id"), [json!(["payments", "a"])]);
+}
+
+#[tokio::test]
+async fn databases_are_asked_at_the_same_time() {
+    let shop = Shop::new().await;
+    let mut holders = Vec::new();
+    for db in [&shop.orders, &shop.payments] {
+        let mut holder = db.connect().await;
+        sqlx::raw_sql("BEGIN; LOCK orders_svc.wh_dead_letters").execute(&mut holder).await.unwrap();
+        holders.push(holder);
+    }
+    let list = shop.command("dlq list --fleet shop --lock-timeout 10m --statement-timeout 10m");
+    let running = list.spawn();
+    for db in [&shop.orders, &shop.payments] {
+        db.until("SELECT EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock')").await;
+    }
+    drop(holders);
+    running.wait().expect_status(0);
+}
+
+#[tokio::test]
+async fn a_server_that_hangs_holds_back_no_other() {
+    let mut shop = Shop::new().await;
+    let letter = shop.payments.insert(DeadLetter::outbox()).await;
+    let proxy = Proxy::new(&shop.orders);
+    proxy.freeze_after(1);
+    shop.config = shop.config.replace(&shop.orders.url(), proxy.url());
+    let output =
+        shop.run("dlq list --fleet shop -o ids --connect-timeout 4s --statement-timeout 4s").expect_status(3);
+    assert_eq!(output.stdout, format!("{letter}\n"));
+    assert!(output.stderr.contains("error: orders: "), "{output:?}");
+}
+
+#[tokio::test]
+async fn check_and_metrics_tell_the_profiles_apart() {
+    let shop = Shop::new().await;
+    shop.run("check dead-letters --fleet shop").expect_status(0);
+    shop.payments.insert(DeadLetter::outbox()).await;
+    let warning = shop.run("check dead-letters --fleet shop").expect_status(1).stdout;
+    let first = warning.lines().next().unwrap();
+    assert!(
+        first.contains("payments dead-letters WARNING") && first.contains("--profile payments |"),
+        "{first}"
+    );
+    assert!(first.contains("orders/dead-letters"), "{first}");
+    shop.run("check dead-letters --fleet broken --unreachable critical").expect_status(2);
+    let report = shop.run("check dead-letters --fleet broken -o json").expect_status(3).json();
+    assert_eq!(column(&report["data"], "profile"), json!(["orders", "payments", "gone"]));
+    assert_eq!(column(&report["data"], "state"), json!(["ok", "warning", "unknown"]));
+
+    let metrics = shop.run("metrics --fleet broken").expect_status(3).stdout;
+    assert!(metrics.contains("whizbang_up{profile=\"gone\"} 0\n"), "{metrics}");
+    assert!(metrics.contains("whizbang_up{profile=\"orders\"} 1\n"), "{metrics}");
+    assert!(metrics.contains("whizbang_work_rows{profile=\"payments\","), "{metrics}");
+    assert_eq!(metrics.matches("# TYPE whizbang_work_rows ").count(), 1);
+}
+
+#[tokio::test]
+async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in_none() {
+    let shop = Shop::new().await;
+    for (db, own) in [(&shop.orders, "no such customer"), (&shop.payments, "card declined")] {
+        for error in [own, own, own, TIMEOUT, TIMEOUT] {
+            db.insert(DeadLetter::outbox().error(error)).await;
+        }
+    }
+    let report = shop.run("dlq groups --fleet shop --limit 1 -o json").expect_status(0).json();
+    assert_eq!(column(&report["data"], "count"), json!([4]));
+    assert_eq!(column(&report["data"][0]["services"], "profile"), json!(["orders", "payments"]));
+    assert_eq!((&report["summary"]["groups"], &report["summary"]["total"]), (&json!(3), &json!(10)));
+    let table = shop.run("dlq groups --fleet broken").expect_status(3);
+    assert!(table.stdout.contains("orders 2, payments 2"), "{table:?}");
+    let (_, preview) = table.stderr.split_once("would do: whizbang ").unwrap();
+    shop.run(&preview.lines().next().unwrap().replace("broken", "shop")).expect_status(0);
+}
+
+#[tokio::test]
+async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_to_change() {
+    let shop = Shop::new().await;
+    let letter = shop.orders.insert(DeadLetter::alone().error(TIMEOUT)).await;
+    let operations = "SELECT count(*) FROM whizbang_operator.operations";
+    let state =
+        async || (shop.orders.checksum_wh_tables().await, shop.orders.scalar::<i64>(operations).await);
+    let before = state().await;
+    for change in [
+        "replay --all --plan-only",
+        "replay --all --follow --yes",
+        &format!("replay {letter} --yes"),
+        "dlq hold - --yes",
+    ] {
+        let command = shop.command(&format!("{change} --fleet shop --reason r")).stdin(letter.to_string());
+        let output = command.run().expect_status(5);
+        assert_eq!(
+            output.stdout.lines().last().unwrap(),
+            format!("whizbang {change} --profile orders --reason r")
+        );
+        assert!(output.stderr.contains("nothing to change in payments"), "{output:?}");
+    }
+    shop.run(&format!("replay --fleet shop --reason r --yes -- {letter}")).expect_status(2);
+    shop.run(&format!("replay {} --fleet shop --reason r --yes", Uuid::now_v7())).expect_status(6);
+    shop.run("check --fleet shop --ack poison --until 1h --reason r").expect_status(3);
+    let report = shop
+        .run("replay --all --max-items 1 --yes --reason r --fleet=shop --dry-run -o json")
+        .expect_status(0)
+        .json();
+    assert_eq!(column(&report["data"], "items"), json!([1]));
+    assert_eq!(state().await, before);
+
+    shop.run(report["data"][0]["command"].as_str().unwrap().strip_prefix("whizbang ").unwrap())
+        .expect_status(0);
+    assert_eq!(shop.orders.scalar::<i64>("SELECT count(*) FROM orders_svc.wh_outbox").await, 1);
+}
+
+#[tokio::test]
+async fn on_a_terminal_it_asks_nothing() {
+    let shop = Shop::new().await;
+    shop.orders.insert(DeadLetter::alone()).await;
+    let replay = shop.command("replay --all --reason r --fleet shop");
+    let mut terminal = replay.spawn_on_terminal();
+    terminal.expect("whizbang replay --all --profile orders --reason r");
+    terminal.finish().expect_status(5);
+}
+
+#[test]
+fn mistakes_are_found_before_any_database_is_asked() {
+    for (profiles, line, status, said) in [
+        ("['a']", "--fleet shp", 78, "choose from: shop"),
+        ("['a', 'b']", "--fleet shop", 78, "unknown profile `b`"),
+        ("['a', 'a']", "--fleet shop", 78, "twice"),
+        ("[]", "--fleet shop", 78, "has no profiles"),
+        ("'a'", "--fleet shop", 78, "fleet.shop.profiles"),
+        ("['a']", "--profile a dlq list --fleet shop", 2, "neither --profile"),
+        ("['a']", "watch --fleet shop", 2, "does not work on a fleet"),
+        ("['a']", "undo --fleet shop", 2, "audit list --fleet shop"),
+        ("['a']", "reconcile checkout --fleet shop", 2, "one of: a"),
+        ("['a']", "runbook night.toml --fleet shop", 2, "does not work on a fleet"),
+    ] {
+        let config = format!("[profile.a]\nurl_command = 'false'\n[fleet.shop]\nprofiles = {profiles}\n");
+        let output =
+            Whizbang::without_database().config(&config).args(line.split(' ')).run().expect_status(status);
+        assert!(output.stderr.contains(said), "{line}: {output:?}");
+    }
+}

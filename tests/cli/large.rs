@@ -1,0 +1,108 @@
+//! Very large tables: people get a part at once and are told so, while scripts and changes get everything.
+
+use uuid::Uuid;
+
+use crate::on_every_era;
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+
+on_every_era!(a_report_says_once_what_it_left_out);
+
+const WARNING: &str = "left out to answer quickly";
+
+/// Stores 24 stuck streams and 24 dead letters, with statistics that claim millions.
+async fn fill(db: &TestDatabase) {
+    db.insert(Row::live_instance()).await;
+    for stream in 1..=24 {
+        db.insert(Row::outbox().stream(Uuid::from_u128(stream)).attempts(12).failed("no broker").parked())
+            .await;
+        db.insert(DeadLetter::outbox().column("recovery_status", 0)).await;
+    }
+    db.execute("UPDATE pg_class SET reltuples = 1e7 WHERE relname IN ('wh_outbox', 'wh_dead_letters')").await;
+}
+
+async fn filled() -> TestDatabase {
+    let db = TestDatabase::new(Era::D).await;
+    fill(&db).await;
+    db
+}
+
+fn run(db: &TestDatabase, line: &str) -> Output {
+    Whizbang::new(db).env("WHIZBANG_QUICK_ROWS", "20").args(line.split(' ')).run()
+}
+
+async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
+    fill(&db).await;
+    for line in [
+        "overview",
+        "dlq groups --wide",
+        "dlq histogram",
+        "dlq histogram --by tenant",
+        "dlq due",
+        "doctor",
+        "poison list --min-attempts 0",
+        "poison histogram",
+        "stream blocked",
+        "backlog",
+    ] {
+        for (flags, warnings) in
+            [("", 1), (" --thorough", 0), (" -o json", 0), (" --fail-if-empty --quick", 0)]
+        {
+            let notes = run(&db, &format!("{line}{flags}")).expect_status(0).stderr;
+            assert_eq!(notes.matches(WARNING).count(), warnings, "{line}{flags}: {notes}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
+    let db = filled().await;
+    assert_eq!(run(&db, "dlq groups -o json").json()["summary"]["total"], 24);
+    let quick = run(&db, "dlq groups -o json --quick").json();
+    assert_eq!(quick["summary"]["total"], 2);
+    assert!(quick["data"][0]["new"].is_null());
+    assert!(quick["summary"]["left_out"].is_array());
+    assert!(run(&db, "stream blocked -o json --quick").json()["summary"]["left_out"].is_array());
+    assert!(!run(&db, "metrics").stdout.contains(WARNING));
+    assert!(run(&db, "metrics --quick").stdout.contains(WARNING));
+    run(&db, "dlq hold --all --max-items 100 --quick --reason outage --yes").expect_status(0);
+    assert_eq!(run(&db, "dlq groups --status held -o json").json()["summary"]["total"], 24);
+}
+
+#[tokio::test]
+async fn check_exits_as_a_complete_count_does() {
+    let db = filled().await;
+    let proven = run(&db, "check poison -c 5").expect_status(2);
+    assert!(proven.stdout.contains("at least 20 poison candidates"), "{}", proven.stdout);
+    for (ranges, status) in [("-c 22", 2), ("-c 30", 1), ("-w 30 -c 22:", 0)] {
+        let counted = run(&db, &format!("check poison {ranges}")).expect_status(status);
+        assert!(counted.stdout.contains(": 24 poison candidates"), "{}", counted.stdout);
+        assert!(!counted.stderr.contains(WARNING));
+    }
+}
+
+#[tokio::test]
+async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
+    let db = filled().await;
+    let screen = run(&db, "overview").stdout;
+    assert!(screen.contains("at least 20 messages fail") && screen.contains("20+"), "{screen}");
+    let whole = Whizbang::new(&db).args(["overview"]).run();
+    assert!(!whole.stdout.contains("at least") && !whole.stderr.contains(WARNING), "{}", whole.stdout);
+}
+
+#[tokio::test]
+async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
+    let db = filled().await;
+    assert_eq!(
+        run(&db, "dlq groups --signature 0123456789abcdef").stdout,
+        "Nothing found in the part that was read.\n"
+    );
+    let stream = Uuid::from_u128(1);
+    let done = db.insert(Row::outbox().stream(stream).processed("-1m")).await.to_string();
+    let part = run(&db, &format!("stream show {stream}")).expect_status(0);
+    assert!(!part.stdout.contains(&done) && part.stderr.contains(WARNING), "{part:?}");
+    assert!(run(&db, &format!("stream show {stream} --thorough")).stdout.contains(&done));
+}
