@@ -42,7 +42,6 @@ async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
         "dlq histogram",
         "dlq histogram --by tenant",
         "dlq due",
-        "doctor",
         "poison list --min-attempts 0",
         "poison histogram",
         "stream blocked",
@@ -105,4 +104,13 @@ async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
     let part = run(&db, &format!("stream show {stream}")).expect_status(0);
     assert!(!part.stdout.contains(&done) && part.stderr.contains(WARNING), "{part:?}");
     assert!(run(&db, &format!("stream show {stream} --thorough")).stdout.contains(&done));
+}
+
+#[tokio::test]
+async fn doctor_does_not_vouch_for_positions_that_it_did_not_read() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    fill(&db).await;
+    let part = run(&db, "doctor");
+    assert!(part.stderr.contains(WARNING) && !part.stdout.contains("outbox-position"), "{part:?}");
+    assert!(run(&db, "doctor --thorough").stdout.contains("outbox-position"));
 }

@@ -257,7 +257,8 @@ impl Reader<'_> {
         });
         let findings = &services.ok()?.iter().find(|vitals| vitals.service == self.service)?.findings;
         for finding in needs::unknown(findings) {
-            let what = format!("the result of {}", command!("check {}", finding.name).of(self.service));
+            let what =
+                format!("the result of {}", command!("check {name}", name = finding.name).of(self.service));
             self.failed(Part::Needs, &what, finding.failed, &finding.message);
         }
         let tasks = needs::needs(findings).into_iter().map(|need| Task {

@@ -61,10 +61,10 @@ impl ByError {
                 .note(&format!("{} more groups are not shown; --limit shows more", all - groups.len()));
         }
         if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
-            let filter = format!("{} --signature {signature}", self.filter.typed(Some("--signature")));
+            let typed = self.filter.typed(Some("--signature"));
             let steps = [
-                ("list the first group", command!("dlq list{filter}")),
-                ("see what a replay would do", command!("replay{filter} --dry-run")),
+                ("list the first group", command!("dlq list{typed} --signature {signature}")),
+                ("see what a replay would do", command!("replay{typed} --signature {signature} --dry-run")),
             ];
             next_steps::tell(fleet.console, &steps);
         }
