@@ -85,9 +85,30 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
 
     for message in messages {
         let places = places(&db, message).await;
-        assert_eq!(places, i64::from(!done.contains(&message)), "places of {message}, done: {done:?}");
+        assert_eq!(
+            places,
+            i64::from(!done.contains(&message)),
+            "places of {message}:\n{}",
+            history(&db, message).await
+        );
     }
     the_record_is_what_happened(&db, &reports).await;
+}
+
+/// What operators did to a message, and its dead letters. A storm cannot be repeated, so a failure has to tell.
+async fn history(db: &TestDatabase, message: Uuid) -> String {
+    db.scalar(&format!(
+        "SELECT coalesce(string_agg(at::time || ' ' || what, E'\\n' ORDER BY at), '') FROM (
+             SELECT o.started_at, concat_ws(' ', o.action, i.dead_letter_id, i.message)
+               FROM whizbang_operator.operations AS o JOIN whizbang_operator.items AS i USING (operation_id)
+              WHERE i.message_id = '{message}' AND i.result = 'done'
+             UNION ALL
+             SELECT dead_lettered_at, format('dead letter %s, status %s, disposition %s, recovered at %s',
+                                             dead_letter_id, recovery_status, operator_disposition, recovered_at)
+               FROM wh_dead_letters WHERE source_id = '{message}'
+         ) AS events (at, what)"
+    ))
+    .await
 }
 
 async fn messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
