@@ -25,8 +25,8 @@ pub(super) async fn change<V: Verb>(
     let mut planned = verb.plan(tx, ids).await?;
     tx.resolve_parameters(verb.parameters());
     for (item, before) in planned.iter_mut().zip(locks.targets) {
-        // The row existed before we waited for its lock, so someone else finished or moved it first.
-        if item.target.is_none() && before.is_some() {
+        // Someone else finished or moved the row while we waited. If the id names another row now, that one is not locked.
+        if before.is_some() && item.target != before {
             item.target = before;
             item.objections.insert(0, Objection::new("gone", "another session took the row away meanwhile"));
         }

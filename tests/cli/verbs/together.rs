@@ -15,6 +15,7 @@ use crate::support::row::Row;
 
 on_every_era_and_e!(
     two_operators_at_one_row_move_it_once,
+    a_dead_letter_that_arrives_during_the_wait_is_left_alone,
     a_row_that_a_worker_locks_is_waited_for_or_skipped,
     killed_in_the_middle_leaves_nothing_half_done,
     a_dry_run_of_a_locked_row_is_the_plan_alone,
@@ -58,6 +59,24 @@ async fn two_operators_at_one_row_move_it_once(db: TestDatabase) {
             db.scalar(&format!("SELECT count(*) FROM wh_dead_letters WHERE source_id = '{id}'")).await;
         assert_eq!(letters, 1, "{table:?}");
     }
+}
+
+async fn a_dead_letter_that_arrives_during_the_wait_is_left_alone(db: TestDatabase) {
+    let message = Uuid::now_v7();
+    let letter = || WorkTable::Outbox.dead_letter().source(message);
+    db.insert(letter().at("-2h")).await;
+    let mut service = db.connect().await;
+    service
+        .execute("BEGIN; UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now()")
+        .await
+        .unwrap();
+    let running = program(&db, &["dlq", "give-up", &text(message), "--lock-timeout", "60s"]).spawn();
+    until_waiting(&db, 1).await;
+    letter().at("-1s").insert(&mut service).await;
+    service.execute("COMMIT").await.unwrap();
+
+    assert_eq!(codes(&running.wait().expect_status(6)), [json!("gone")]);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 4").await, 0);
 }
 
 async fn a_row_that_a_worker_locks_is_waited_for_or_skipped(db: TestDatabase) {
