@@ -105,6 +105,13 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
         };
         return vec![Objection::new("recovered", format!("it was recovered {when}; {became}"))];
     }
+    // Before era E, such a dead letter would be marked as recovered itself.
+    if let Some(newer) = facts.choice.recovered_since.filter(|_| facts.choice.chosen.settled) {
+        return vec![Objection::new(
+            "recovered",
+            format!("the message was recovered from a newer dead letter, {newer}"),
+        )];
+    }
     if rules.found_unasked
         && let Some(keeper) = facts.details.held.as_ref().filter(|keeper| !keeper.promoted)
     {
@@ -251,6 +258,7 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
     let letter = &facts.choice.chosen.letter;
     if let (Some(newer), Some(table)) = (facts.choice.recovered_since, facts.table)
         && unrecovered(letter)
+        && !facts.choice.chosen.settled
         && !facts.details.present
     {
         let message = format!(

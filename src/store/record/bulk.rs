@@ -186,7 +186,11 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
             passing(tx, on_dead_letters!("record/bulk/choose_dead_letters.sql"), filter).await?
         }
         Members::Messages(filter, came_back) => {
-            passing(tx, on_dead_letters!("record/bulk/choose_messages.sql"), filter).await?.bind(*came_back)
+            let holds_older = tx.capabilities().recovery().follows_message;
+            passing(tx, on_dead_letters!("record/bulk/choose_messages.sql"), filter)
+                .await?
+                .bind(*came_back)
+                .bind(holds_older)
         }
         Members::Swept(filter, generation) => {
             let left_alone = dispositions::left_by_sweep(tx);

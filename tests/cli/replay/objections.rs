@@ -4,7 +4,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::contract::ENVELOPE_TYPE;
-use super::{OUT_OF_ORDER, command, dead_letter, done, refused, replay, row};
+use super::{OUT_OF_ORDER, command, dead_letter, done, promote, refused, replay, row};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE, PERSPECTIVE, WorkTable};
@@ -19,6 +19,7 @@ on_every_era_and_e!(
     only_an_incarnation_that_was_given_up_needs_no_flag,
     an_older_incarnation_is_not_replayed_past_a_newer_one,
     a_message_that_ran_since_needs_the_again_flag,
+    a_message_that_died_twice_and_then_ran_is_never_replayed,
     a_message_that_is_back_already_is_refused,
     a_projection_item_that_is_there_under_another_id_is_refused,
     a_projection_item_without_stream_or_event_is_refused,
@@ -132,6 +133,32 @@ async fn a_message_that_ran_since_needs_the_again_flag(db: TestDatabase) {
         done(&db, older, &["--again"]);
         db.execute(&format!("DELETE FROM {}", table.name())).await;
     }
+}
+
+/// From era E on, the first dead letter is left behind as held instead of recovered (facts §6.32).
+async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDatabase) {
+    let flags = [OUT_OF_ORDER, "--allow-lossy", "--assume-own", "--override-disposition", "--again"];
+    let message = db.insert(Row::outbox()).await;
+    let letters = [(); 2].map(|()| {
+        let letter = promote(&db, message);
+        done(&db, letter, &flags);
+        letter
+    });
+    let mut worker = Worker::start(&db).await;
+    assert_eq!(worker.claim(WorkTable::Outbox).await, [message]);
+    assert!(worker.complete(WorkTable::Outbox, message).await);
+
+    refused(&db, message, &flags, "recovered");
+    for letter in letters {
+        refused(&db, letter, &flags, "recovered");
+    }
+    let by_filter = |flags: &[&str]| {
+        let words = ["replay", "--all", "--reason", "r", "--yes", "-o", "json"];
+        Whizbang::new(&db).args(words).args(flags).run().json()["summary"]["matched"].clone()
+    };
+    assert_eq!(by_filter(&[]), 0);
+    assert_eq!(by_filter(&flags), 1);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 
 async fn a_message_that_is_back_already_is_refused(db: TestDatabase) {
