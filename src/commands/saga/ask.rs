@@ -56,12 +56,12 @@ impl Questions {
         definition: &Definition,
         saga_id: &str,
     ) -> Result<Vec<ParticipantAnswer>> {
-        let mut told = Vec::with_capacity(definition.probes.len());
+        let mut replies = Vec::with_capacity(definition.probes.len());
         for probe in &definition.probes {
             let answer = self.ask(context, probe, saga_id).await?.answer;
-            told.push(ParticipantAnswer { probe: probe.name.clone(), answer });
+            replies.push(ParticipantAnswer { probe: probe.name.clone(), answer });
         }
-        Ok(told)
+        Ok(replies)
     }
 }
 

@@ -213,9 +213,9 @@ async fn plan(
     questions: &mut Questions,
 ) -> Result<Outcome> {
     let key: Key = task.key(service.to_owned());
-    let told = questions.ask_all(context, task.definition, &key.saga_id).await?;
+    let replies = questions.ask_all(context, task.definition, &key.saga_id).await?;
     let refusal = task.call().err().or_else(|| task.before(known, key.id()).err());
-    let refusal = refusal.or_else(|| task.objection(&told));
+    let refusal = refusal.or_else(|| task.objection(&replies));
     let pending = match (task.repair, &refusal) {
         (Repair::Compensate, None) => {
             context.store.read(async |tx| hold::look(tx, task.definition, task.saga).await).await?
@@ -226,7 +226,7 @@ async fn plan(
     let count = pending.map_or(0, |pending| pending.count());
     let (result, code, message) = match refusal {
         Some(Refusal { code, why }) => (ItemResult::Skipped, Some(code.to_owned()), why),
-        None => (ItemResult::Pending, None, effect(task, count, &told)),
+        None => (ItemResult::Pending, None, effect(task, count, &replies)),
     };
     Ok(Outcome {
         named: key.saga_id.clone(),
@@ -239,8 +239,9 @@ async fn plan(
     })
 }
 
-fn effect(task: &Task<'_>, pending: usize, told: &[ParticipantAnswer]) -> String {
-    let answers: Vec<String> = told.iter().map(|told| format!("{} {}", told.probe, told.answer)).collect();
+fn effect(task: &Task<'_>, pending: usize, replies: &[ParticipantAnswer]) -> String {
+    let answers: Vec<String> =
+        replies.iter().map(|reply| format!("{} {}", reply.probe, reply.answer)).collect();
     let held = match pending {
         0 => String::new(),
         1 => "; before that, 1 message of it is held".to_owned(),

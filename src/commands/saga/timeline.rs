@@ -122,7 +122,7 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
     let error = |text: Option<&str>| {
         text.map_or_else(String::new, |text| format!(": {}", short_error(first_line(text))))
     };
-    let told = match &entry.what {
+    let described = match &entry.what {
         Some(Decoded::Read(EntryContent::Row(facts))) => {
             let row = &facts.row;
             let name = row.message_type.as_deref().or(row.perspective_name.as_deref()).unwrap_or_default();
@@ -148,5 +148,5 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
         ),
     };
     let dead_letter_id = (!entry.key.5.is_nil()).then_some(entry.key.5);
-    Entry { message_id: Some(entry.message_id), dead_letter_id, ..told }
+    Entry { message_id: Some(entry.message_id), dead_letter_id, ..described }
 }

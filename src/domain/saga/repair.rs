@@ -240,7 +240,7 @@ impl Definition {
         policy: RepairPolicy,
         standing: Standing,
         overdue: bool,
-        told: &[ParticipantAnswer],
+        replies: &[ParticipantAnswer],
     ) -> Proposal {
         let human = |why: &str| Proposal::Human(why.to_owned());
         match standing {
@@ -248,14 +248,14 @@ impl Definition {
                 return human("its compensation failed, and somebody has to finish it");
             }
             Standing::Unknown => return human("it is not known whether it is at its end"),
-            _ if told.is_empty() => return human("it has no probe, so that nothing can be proved"),
+            _ if replies.is_empty() => return human("it has no probe, so that nothing can be proved"),
             _ => {}
         }
-        let silent = told.iter().find_map(|told| {
-            let why = told.answer.why()?;
-            Some(Proposal::Wait(format!("{} does not tell: {why}", told.probe)))
+        let silent = replies.iter().find_map(|reply| {
+            let why = reply.answer.why()?;
+            Some(Proposal::Wait(format!("{} does not tell: {why}", reply.probe)))
         });
-        let nothing_left = told.iter().all(|told| told.answer == Answer::NotDurable);
+        let nothing_left = replies.iter().all(|reply| reply.answer == Answer::NotDurable);
         // A second compensation while the saga's own is running could undo things twice.
         match (standing, &silent) {
             (Standing::Compensating, Some(silent)) => return silent.clone(),
@@ -281,7 +281,7 @@ impl Definition {
             RepairPolicy::ProbeAndComplete if standing.terminal() == Some(true) => {
                 human("it is at its end already, and cannot be completed")
             }
-            RepairPolicy::ProbeAndComplete => match unproved(told) {
+            RepairPolicy::ProbeAndComplete => match unproved(replies) {
                 None if self.complete.is_some() => Proposal::Make(Repair::Complete),
                 None => human("all of it is done, and the configuration does not say how it is completed"),
                 Some(Answer::NotDurable) => compensate(),
@@ -292,8 +292,8 @@ impl Definition {
 }
 
 /// The first answer that does not prove a durable, unique effect. Missing effects come before doubtful ones.
-pub fn unproved(told: &[ParticipantAnswer]) -> Option<&Answer> {
-    let answers = || told.iter().map(|told| &told.answer);
+pub fn unproved(replies: &[ParticipantAnswer]) -> Option<&Answer> {
+    let answers = || replies.iter().map(|reply| &reply.answer);
     let doubtful = |answer: &&Answer| **answer != Answer::Durable { unique: true };
     answers().find(|answer| **answer == Answer::NotDurable).or_else(|| answers().find(doubtful))
 }
@@ -326,17 +326,19 @@ pub fn judge(
     repair: Repair,
     effect: &Effect,
     standing: Option<Standing>,
-    told: &[ParticipantAnswer],
+    replies: &[ParticipantAnswer],
     late: bool,
 ) -> Result {
-    let as_it_should = |told: &&ParticipantAnswer| match repair {
-        Repair::Compensate => told.answer == Answer::NotDurable,
-        Repair::Complete => told.answer == Answer::Durable { unique: true },
+    let as_it_should = |reply: &&ParticipantAnswer| match repair {
+        Repair::Compensate => reply.answer == Answer::NotDurable,
+        Repair::Complete => reply.answer == Answer::Durable { unique: true },
     };
-    let names =
-        |told: Vec<&ParticipantAnswer>| told.into_iter().map(|told| told.probe.clone()).collect::<Vec<_>>();
-    let (good, bad): (Vec<&ParticipantAnswer>, Vec<&ParticipantAnswer>) = told.iter().partition(as_it_should);
-    let mut known = bad.iter().any(|told| told.answer.why().is_none());
+    let names = |replies: Vec<&ParticipantAnswer>| {
+        replies.into_iter().map(|reply| reply.probe.clone()).collect::<Vec<_>>()
+    };
+    let (good, bad): (Vec<&ParticipantAnswer>, Vec<&ParticipantAnswer>) =
+        replies.iter().partition(as_it_should);
+    let mut known = bad.iter().any(|reply| reply.answer.why().is_none());
     let (undone, mut remains) = (names(good), names(bad));
     // Whatever the participants say, the repair is not done while the saga itself still runs, or has ended the other way.
     let contrary = match repair {
@@ -351,7 +353,7 @@ pub fn judge(
         Some(_) => {}
         None => remains.push("the saga itself, which cannot be read".to_owned()),
     }
-    if remains.is_empty() && !told.is_empty() {
+    if remains.is_empty() && !replies.is_empty() {
         return Result { state: State::Done, undone, remains, why: None };
     }
     let failed = match repair {

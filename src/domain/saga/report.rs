@@ -151,8 +151,8 @@ mod tests {
         let sagas = [saga("COMPLETED", 1), saga("COMPLETED", 2), saga("FAILED", 3), saga("PAID", 4)];
         assert_eq!(tally(&sagas).success(), Some((2, 3)));
         assert_eq!(tally(&sagas[3..]).success(), None);
-        let untold = Saga { state: None, terminal: Some(true), ..saga("", 1) };
-        assert_eq!(tally(&[saga("COMPLETED", 1), untold]).success(), None);
+        let without_state = Saga { state: None, terminal: Some(true), ..saga("", 1) };
+        assert_eq!(tally(&[saga("COMPLETED", 1), without_state]).success(), None);
     }
 
     #[test]

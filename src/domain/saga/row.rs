@@ -129,14 +129,14 @@ mod tests {
         assert_eq!((saga.started_at, saga.updated_at), (None, None));
         assert_eq!((saga.deadline, saga.terminal, saga.amount), (Some(Instant::Infinity), None, None));
         assert_eq!(saga.more, row(&[("tenant", "acme")]));
-        let told = saga.odd.join("; ");
+        let problems = saga.odd.join("; ");
         for part in ["started_at '2026-11-30T12:00:00' has no offset", "updated_at 'yesterday' is not a time"]
         {
-            assert!(told.contains(part), "{told}");
+            assert!(problems.contains(part), "{problems}");
         }
         assert!(
-            told.contains("terminal 'maybe'") && told.contains("amount '1e3' is not a decimal"),
-            "{told}"
+            problems.contains("terminal 'maybe'") && problems.contains("amount '1e3' is not a decimal"),
+            "{problems}"
         );
     }
 

@@ -107,10 +107,10 @@ mod tests {
     #[test]
     fn partial_completion_names_done_and_open_steps() {
         let expected = ["RESERVED", "PAID", "SHIPPED"];
-        let told = sentence(&expected, &[step("RESERVED", Some("true"))]);
-        assert_eq!(told.as_deref(), Some("RESERVED without PAID, SHIPPED"));
-        let told = sentence(&expected, &[step("SHIPPED", Some("true")), step("PAID", None)]);
-        assert_eq!(told.as_deref(), Some("SHIPPED without RESERVED; unknown: PAID"));
+        let summary = sentence(&expected, &[step("RESERVED", Some("true"))]);
+        assert_eq!(summary.as_deref(), Some("RESERVED without PAID, SHIPPED"));
+        let summary = sentence(&expected, &[step("SHIPPED", Some("true")), step("PAID", None)]);
+        assert_eq!(summary.as_deref(), Some("SHIPPED without RESERVED; unknown: PAID"));
         assert_eq!(sentence(&expected, &[]).as_deref(), Some("nothing done without RESERVED, PAID, SHIPPED"));
         assert_eq!(sentence(&[], &[]), None);
     }

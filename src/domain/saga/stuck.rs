@@ -198,8 +198,8 @@ mod tests {
         let bare = Saga { terminal: Some(false), ..Saga::named("1") };
         assert_eq!(unknown(&bare), [Test::Age, Test::Progress, Test::State]);
         assert_eq!(checkout().judge(&Saga::named("1"), NOW), None);
-        let untold = Definition { sla: None, no_progress: None, ..checkout() };
-        let judgement = untold.judge(&saga("PAID", ago(300), ago(300)), NOW).unwrap();
+        let without_limits = Definition { sla: None, no_progress: None, ..checkout() };
+        let judgement = without_limits.judge(&saga("PAID", ago(300), ago(300)), NOW).unwrap();
         assert_eq!((judgement.reasons.len(), judgement.unknown), (0, vec![Test::Age, Test::Progress]));
     }
 

@@ -371,7 +371,7 @@ async fn look(
     started_at: Instant,
     questions: &mut Questions,
 ) -> Result<AttemptResult> {
-    let told = questions.ask_all(context, task.definition, &task.saga.saga_id).await?;
+    let replies = questions.ask_all(context, task.definition, &task.saga.saga_id).await?;
     let ids = [task.saga.saga_id.clone()];
     let found = context.store.read(async |tx| sagas::find(tx, task.definition, &ids).await).await;
     let now = context.store.server_now().unwrap_or_else(|| context.now());
@@ -386,6 +386,6 @@ async fn look(
         None => (None, None),
     };
     let late = is_late(started_at, task.definition.settle, now);
-    let judged = judge(task.repair, effect, standing, &told, late);
-    Ok(AttemptResult { judged: Some(judged), after: told, version, ..AttemptResult::default() })
+    let judged = judge(task.repair, effect, standing, &replies, late);
+    Ok(AttemptResult { judged: Some(judged), after: replies, version, ..AttemptResult::default() })
 }

@@ -38,9 +38,9 @@ pub fn request(context: &Context<'_>, task: &Task<'_>, key: &Key, why: &ActionRe
 }
 
 pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> Outcome {
-    let answers = |told: &[ParticipantAnswer]| -> Value {
+    let answers = |replies: &[ParticipantAnswer]| -> Value {
         let answers: BTreeMap<&str, String> =
-            told.iter().map(|told| (told.probe.as_str(), told.answer.to_string())).collect();
+            replies.iter().map(|reply| (reply.probe.as_str(), reply.answer.to_string())).collect();
         json!(answers)
     };
     let state = attempted.state();

@@ -66,15 +66,15 @@ impl Task<'_> {
     }
 
     /// What the policy proposes given these answers. `None` if a person decides.
-    pub(super) fn proposal(&self, told: &[ParticipantAnswer]) -> Option<Proposal> {
+    pub(super) fn proposal(&self, replies: &[ParticipantAnswer]) -> Option<Proposal> {
         let By::Job { policy, overdue } = self.by else { return None };
-        Some(self.definition.propose(policy, self.definition.standing(self.saga), overdue, told))
+        Some(self.definition.propose(policy, self.definition.standing(self.saga), overdue, replies))
     }
 
     /// Checks the participants' answers for a reason to refuse the repair.
-    pub fn objection(&self, told: &[ParticipantAnswer]) -> Option<Refusal> {
+    pub fn objection(&self, replies: &[ParticipantAnswer]) -> Option<Refusal> {
         let standing = self.definition.standing(self.saga);
-        if let Some(proposal) = self.proposal(told) {
+        if let Some(proposal) = self.proposal(replies) {
             return match proposal {
                 Proposal::Make(repair) if repair == self.repair => None,
                 Proposal::Make(_) | Proposal::NotUndone => {
@@ -83,11 +83,11 @@ impl Task<'_> {
                 Proposal::Wait(why) | Proposal::Human(why) => Some(Refusal::new("not-proved", why)),
             };
         }
-        if told.is_empty() {
+        if replies.is_empty() {
             let why = format!("saga.{} has no probe, so that nothing could confirm it", self.definition.name);
             return Some(Refusal::new("not-configured", why));
         }
-        if let Some((silent, why)) = told.iter().find_map(|told| Some((told, told.answer.why()?))) {
+        if let Some((silent, why)) = replies.iter().find_map(|reply| Some((reply, reply.answer.why()?))) {
             return Some(Refusal::new("not-proved", format!("{} does not tell: {why}", silent.probe)));
         }
         match self.repair {
@@ -97,7 +97,7 @@ impl Task<'_> {
             }
             Repair::Compensate
                 if standing.terminal() == Some(true)
-                    && told.iter().all(|told| told.answer == Answer::NotDurable) =>
+                    && replies.iter().all(|reply| reply.answer == Answer::NotDurable) =>
             {
                 Some(Refusal::new("nothing-left", NOTHING_LEFT))
             }
@@ -105,7 +105,7 @@ impl Task<'_> {
             Repair::Complete if standing.terminal() == Some(true) => {
                 Some(Refusal::new("at-its-end", format!("it is at its end already ({standing})")))
             }
-            Repair::Complete => unproved(told).map(|answer| {
+            Repair::Complete => unproved(replies).map(|answer| {
                 let why = format!("not every effect is proved to be there just once: one is {answer}");
                 Refusal::new("not-proved", why)
             }),

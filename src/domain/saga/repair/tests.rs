@@ -2,12 +2,12 @@ use super::super::call::{Call, Callee};
 use super::super::checkout;
 use super::*;
 
-fn told(answers: &[Answer]) -> Vec<ParticipantAnswer> {
-    let told = |(number, answer): (usize, &Answer)| ParticipantAnswer {
+fn replies(answers: &[Answer]) -> Vec<ParticipantAnswer> {
+    let reply = |(number, answer): (usize, &Answer)| ParticipantAnswer {
         probe: format!("p{number}"),
         answer: answer.clone(),
     };
-    answers.iter().enumerate().map(told).collect()
+    answers.iter().enumerate().map(reply).collect()
 }
 
 const THERE: Answer = Answer::Durable { unique: true };
@@ -23,7 +23,7 @@ fn whole() -> Definition {
 }
 
 fn proposal(policy: RepairPolicy, standing: Standing, answers: &[Answer]) -> Proposal {
-    whole().propose(policy, standing, true, &told(answers))
+    whole().propose(policy, standing, true, &replies(answers))
 }
 
 #[test]
@@ -55,7 +55,7 @@ fn an_unknown_answer_never_leads_to_a_repair() {
 #[test]
 fn a_compensation_under_way_gets_no_second_one() {
     let propose = |overdue, answer| {
-        whole().propose(RepairPolicy::Compensate, Standing::Compensating, overdue, &told(&[answer]))
+        whole().propose(RepairPolicy::Compensate, Standing::Compensating, overdue, &replies(&[answer]))
     };
     assert!(matches!(propose(false, THERE), Proposal::Wait(_)));
     assert_eq!(propose(true, THERE), Proposal::NotUndone);
@@ -91,7 +91,7 @@ fn only_probes_and_the_end_of_the_saga_make_a_repair_done() {
         (Repair::Compensate, Effect::Made, Standing::Succeeded, vec![GONE], true, CompensationFailed),
         (Repair::Complete, Effect::Made, end, vec![THERE], true, Failed),
     ] {
-        let result = judge(repair, &effect, Some(standing), &told(&answers), late);
+        let result = judge(repair, &effect, Some(standing), &replies(&answers), late);
         assert_eq!(result.state, expected, "{repair} {effect:?} {standing} {answers:?} {late}");
         assert_eq!(result.why.is_none(), expected == Done);
     }
@@ -100,7 +100,7 @@ fn only_probes_and_the_end_of_the_saga_make_a_repair_done() {
 #[test]
 fn an_unreadable_saga_counts_as_neither_finished_nor_running() {
     for late in [false, true] {
-        let result = judge(Repair::Compensate, &Effect::Made, None, &told(&[GONE]), late);
+        let result = judge(Repair::Compensate, &Effect::Made, None, &replies(&[GONE]), late);
         assert_eq!((result.state, result.remains.len()), (State::Made, 1));
     }
 }
@@ -108,7 +108,7 @@ fn an_unreadable_saga_counts_as_neither_finished_nor_running() {
 #[test]
 fn a_failed_compensation_says_what_was_undone_and_what_remains() {
     let effect = Effect::Failed("exit 1".to_owned());
-    let result = judge(Repair::Compensate, &effect, Some(Standing::Running), &told(&[GONE, THERE]), false);
+    let result = judge(Repair::Compensate, &effect, Some(Standing::Running), &replies(&[GONE, THERE]), false);
     assert_eq!(result.undone, ["p0"]);
     assert_eq!(result.remains, ["p1", "the saga itself, which is running"]);
 }
