@@ -146,10 +146,10 @@ impl Error {
         let mut cause = self.source();
         while let Some(inner) = cause {
             // Some libraries repeat the cause in the message.
-            let told = inner.to_string();
-            if !text.contains(&told) {
+            let cause_text = inner.to_string();
+            if !text.contains(&cause_text) {
                 text.push_str(": ");
-                text.push_str(&told);
+                text.push_str(&cause_text);
             }
             cause = inner.source();
         }

@@ -117,14 +117,14 @@ impl Column {
             }),
             (None, _, Some((line, text))) => {
                 let [point, comma] = [DecimalMark::Point, DecimalMark::Comma].map(|mark| parse(text, mark));
-                let told =
+                let as_text =
                     |amount: Result<Amount, _>| amount.map(|amount| amount.to_string()).unwrap_or_default();
                 Err((
                     *line,
                     format!(
                         "'{text}' is {} with a decimal point and {} with a decimal comma",
-                        told(point),
-                        told(comma)
+                        as_text(point),
+                        as_text(comma)
                     ),
                 ))
             }

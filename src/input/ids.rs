@@ -78,9 +78,9 @@ fn json<R: BufRead>(
     let source = LineCounter { source: records.rest(), line: Rc::clone(&line) };
     let mut values = serde_json::Deserializer::from_reader(source);
     let wrong = |error: serde_json::Error| {
-        let (line, told) = (first - 1 + error.line().max(1) as u64, error.to_string());
+        let (line, message) = (first - 1 + error.line().max(1) as u64, error.to_string());
         // Drop serde's position, which is relative to the start of the JSON.
-        let why = told.split(" at line ").next().unwrap_or_default();
+        let why = message.split(" at line ").next().unwrap_or_default();
         refuse(&name, line, None, &format!("the JSON is damaged: {why}"))
     };
     loop {
@@ -340,8 +340,8 @@ mod tests {
             (format!("\n[\n\"{A}\",\n}}\n").into_bytes(), "ids.txt, line 4: the JSON is damaged: "),
             (b"a\nM\xfcller".to_vec(), "ids.txt, line 2: the byte 0xFC"),
         ] {
-            let told = read(&text).unwrap_err().to_string();
-            assert!(told.starts_with(why), "{told}");
+            let message = read(&text).unwrap_err().to_string();
+            assert!(message.starts_with(why), "{message}");
         }
     }
 

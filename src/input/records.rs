@@ -183,10 +183,10 @@ mod tests {
     fn another_code_page_is_named_with_its_line() {
         let mut records = Records::new("letters.csv", &b"a\nM\xfcller\n"[..]).unwrap();
         assert!(records.next_line().unwrap() && records.next_line().unwrap());
-        let told = records.refuse(None, &records.text().unwrap_err()).to_string();
+        let message = records.refuse(None, &records.text().unwrap_err()).to_string();
         assert!(
-            told.starts_with("letters.csv, line 2: the byte 0xFC") && told.contains("Windows-1252"),
-            "{told}"
+            message.starts_with("letters.csv, line 2: the byte 0xFC") && message.contains("Windows-1252"),
+            "{message}"
         );
     }
 }

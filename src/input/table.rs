@@ -206,11 +206,11 @@ mod tests {
     type Row = Vec<Option<String>>;
 
     fn read(text: &str, wanted: &[&str]) -> Result<(Heading, Vec<Row>), String> {
-        let told = |error: crate::error::Error| error.to_string();
-        let mut records = Records::new("x.csv", text.as_bytes()).map_err(told)?;
-        let heading = Heading::find(&mut records, wanted).map_err(told)?;
+        let to_message = |error: crate::error::Error| error.to_string();
+        let mut records = Records::new("x.csv", text.as_bytes()).map_err(to_message)?;
+        let heading = Heading::find(&mut records, wanted).map_err(to_message)?;
         let mut rows = Vec::new();
-        while records.next_record().map_err(told)? {
+        while records.next_record().map_err(to_message)? {
             rows.extend(heading.fields(records.text()?)?);
         }
         Ok((heading, rows))
@@ -247,8 +247,8 @@ mod tests {
             ("saga_id,note\n7,a\"b\"\n", "within a field"),
             ("saga_id,note\n7,\"a\"b\n", "follows a field"),
         ] {
-            let told = read(text, &["saga_id"]).unwrap_err();
-            assert!(told.contains(why), "{text}: {told}");
+            let message = read(text, &["saga_id"]).unwrap_err();
+            assert!(message.contains(why), "{text}: {message}");
         }
     }
 

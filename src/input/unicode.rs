@@ -130,8 +130,8 @@ mod tests {
             (b"\xff\xfe\0\0a\0\0\0", "UTF-32"),
             (b"\xff\xfea\0\0\xd8a\0", "damaged UTF-16"),
         ] {
-            let told = read(bytes).unwrap_err().to_string();
-            assert!(told.contains(what) && told.contains("UTF-8"), "{told}");
+            let message = read(bytes).unwrap_err().to_string();
+            assert!(message.contains(what) && message.contains("UTF-8"), "{message}");
         }
     }
 }

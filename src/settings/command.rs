@@ -124,7 +124,7 @@ mod tests {
         output_within(command, &Origin::Default, &env, Duration::from_millis(500))
     }
 
-    fn told(command: &str) -> String {
+    fn error_text(command: &str) -> String {
         let error = run(command).unwrap_err();
         assert_eq!(error.status(), crate::error::ExitStatus::Config);
         format!("{error}; {}", error.source().map(ToString::to_string).unwrap_or_default())
@@ -138,22 +138,22 @@ mod tests {
 
     #[test]
     fn a_failure_shows_the_complaint_but_no_password() {
-        let told = told("echo 'bad postgres://ann:s3cret@db/x' >&2; exit 3");
-        assert_eq!(told, "the url_command of default failed (exit status: 3); bad postgres://***@db/x");
+        let message = error_text("echo 'bad postgres://ann:s3cret@db/x' >&2; exit 3");
+        assert_eq!(message, "the url_command of default failed (exit status: 3); bad postgres://***@db/x");
         assert!(!run("exit 3").unwrap_err().hints().is_empty(), "an error says what to do");
     }
 
     #[test]
     fn silence_is_a_failure() {
-        assert_eq!(told("echo '  '"), "the url_command of default printed nothing; ");
-        assert_eq!(told("echo a; echo b"), "the url_command of default printed more than one line; ");
+        assert_eq!(error_text("echo '  '"), "the url_command of default printed nothing; ");
+        assert_eq!(error_text("echo a; echo b"), "the url_command of default printed more than one line; ");
     }
 
     #[test]
     fn a_command_that_hangs_is_ended_with_all_that_it_started() {
         let begun = Instant::now();
-        assert!(told("sleep 60 & sleep 60").contains("did not end within 500ms"));
-        assert!(told("sleep 60 & echo x").contains("left a process behind"));
+        assert!(error_text("sleep 60 & sleep 60").contains("did not end within 500ms"));
+        assert!(error_text("sleep 60 & echo x").contains("left a process behind"));
         assert!(begun.elapsed() < Duration::from_secs(10));
     }
 }

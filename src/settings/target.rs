@@ -123,8 +123,8 @@ impl ConnectTarget {
                 None => from.push((origin, vec![name])),
             }
         }
-        let told = from.iter().map(|(origin, names)| format!("{} from {origin}", names.join(", ")));
-        told.collect::<Vec<_>>().join("; ")
+        let parts = from.iter().map(|(origin, names)| format!("{} from {origin}", names.join(", ")));
+        parts.collect::<Vec<_>>().join("; ")
     }
 
     /// How the connection is protected, for people.

@@ -59,8 +59,8 @@ fn nothing(kind: &Outline) -> String {
 /// The visible columns of one record: all, unless the row is to be brief.
 fn shown(kind: &Outline, visible: &[usize], row: &[Cell], layout: &Layout) -> Vec<usize> {
     let Shape::Report(brief) = kind.shape else { return visible.to_vec() };
-    let tells = kind.position(brief.by);
-    let value = tells.and_then(|index| match &row[index] {
+    let deciding_column = kind.position(brief.by);
+    let value = deciding_column.and_then(|index| match &row[index] {
         Cell::Text(text) => Some(text.as_str()),
         _ => None,
     });
@@ -128,8 +128,8 @@ fn list(
 ) -> io::Result<()> {
     let lanes = lanes(columns, visible, rows, layout);
     let fits = layout.width.is_none_or(|width| total(lanes.iter().map(Lane::width)) <= width);
-    let (told, lanes) = lanes.into_iter().partition(|lane| !fits && lane.can_move_below());
-    draw(out, lanes, (&Overflow::default(), &told), true, layout)
+    let (lanes_below, lanes) = lanes.into_iter().partition(|lane| !fits && lane.can_move_below());
+    draw(out, lanes, (&Overflow::default(), &lanes_below), true, layout)
 }
 
 /// Writes rows with the last column below them. A heading appears only with `--columns`, or to tell several numbers
@@ -143,11 +143,11 @@ fn advice(
 ) -> io::Result<()> {
     let last = columns.last().map(|column| column.key);
     let lanes = lanes(columns, visible, rows, &Layout { wide: true, ..layout.clone() });
-    let (told, mut lanes): (Vec<_>, Vec<_>) =
+    let (lanes_below, mut lanes): (Vec<_>, Vec<_>) =
         lanes.into_iter().partition(|lane| Some(lane.column.key) == last);
     let headed = layout.columns.is_some() || lanes.iter().filter(|lane| lane.column.right).count() > 1;
     let rest = if headed { Overflow::default() } else { Overflow::of(&mut lanes, layout) };
-    draw(out, lanes, (&rest, &told), headed, layout)
+    draw(out, lanes, (&rest, &lanes_below), headed, layout)
 }
 
 /// Text of the last column that wraps onto further lines.
@@ -210,12 +210,12 @@ fn fit_terminal(lanes: &mut Vec<Lane<'_>>, layout: &Layout) -> Vec<&'static str>
 fn draw(
     out: &mut dyn Write,
     mut lanes: Vec<Lane<'_>>,
-    (rest, told): (&Overflow, &[Lane<'_>]),
+    (rest, lanes_below): (&Overflow, &[Lane<'_>]),
     headed: bool,
     layout: &Layout,
 ) -> io::Result<()> {
     let hidden = if headed { fit_terminal(&mut lanes, layout) } else { Vec::new() };
-    let rows = lanes.iter().chain(told).map(|lane| lane.cells.len()).max().unwrap_or_default();
+    let rows = lanes.iter().chain(lanes_below).map(|lane| lane.cells.len()).max().unwrap_or_default();
     let mut table = Table::new();
     table.load_style(TableStyle::new()).enforce_styling().style_text_only();
     if headed {
@@ -248,21 +248,21 @@ fn draw(
             writeln!(out, "{:1$}{line}", "", rest.from)?;
         }
         let room = layout.width.map_or(usize::MAX, |width| width.saturating_sub(BELOW + 2));
-        let told = told.iter().flat_map(|lane| match lane.column.below {
+        let texts_below = lanes_below.iter().flat_map(|lane| match lane.column.below {
             true if matches!(lane.cells[row], Cell::None) => Vec::new(),
             true => vec![truncate_width(&lane.texts[row], room).into_owned()],
             false => sentences(lane.cells[row], &lane.texts[row]),
         });
         // Never wrap a command, so that it can be copied.
-        let lines =
-            told.flat_map(|line| if line.starts_with(program()) { vec![line] } else { wrap(&line, room) });
+        let lines = texts_below
+            .flat_map(|line| if line.starts_with(program()) { vec![line] } else { wrap(&line, room) });
         for (index, line) in lines.enumerate() {
             writeln!(out, "{:BELOW$}{} {line}", "", if index == 0 { ">" } else { " " })?;
         }
     }
     if !hidden.is_empty() {
-        let told = format!("(no room for {}: see --wide)", hidden.join(", "));
-        for line in wrap(&told, layout.width.unwrap_or(usize::MAX)) {
+        let note = format!("(no room for {}: see --wide)", hidden.join(", "));
+        for line in wrap(&note, layout.width.unwrap_or(usize::MAX)) {
             writeln!(out, "{line}")?;
         }
     }
@@ -483,8 +483,8 @@ mod tests {
 
     #[test]
     fn sentences_stand_below_rows_that_do_not_fit_and_a_column_without_values_is_left_out() {
-        let told = "the carrier answers again, and what waited for it runs in the order of its stream";
-        let shown = written(&[row("failed", told)], Some(80), false);
+        let long_text = "the carrier answers again, and what waited for it runs in the order of its stream";
+        let shown = written(&[row("failed", long_text)], Some(80), false);
         let lines: Vec<&str> = shown.lines().map(str::trim_end).collect();
         assert_eq!(
             lines,
@@ -499,9 +499,12 @@ mod tests {
 
     #[test]
     fn a_pipe_has_room_for_everything() {
-        let told = "word ".repeat(50);
-        let shown = written(&[row("failed", &told)], None, false);
-        assert!(shown.contains(told.trim()) && shown.contains("Shop.Orders.Contracts.Loyalty"), "{shown}");
+        let long_text = "word ".repeat(50);
+        let shown = written(&[row("failed", &long_text)], None, false);
+        assert!(
+            shown.contains(long_text.trim()) && shown.contains("Shop.Orders.Contracts.Loyalty"),
+            "{shown}"
+        );
         assert_eq!(shown.lines().count(), 2);
     }
 

@@ -70,18 +70,18 @@ fn errors_name_their_line() {
         ("[profile.a]\nurl = 'postgres://ann:s3cret@db", "line 2: "),
         ("[profile.a]\nurl = 'postgres://x'\nurl = 'postgres://ann:s3cret@db'", "line 3: "),
     ] {
-        let told = refusal(text);
-        assert!(told.starts_with("~/.config/whizbang/config.toml, line "), "{told}");
-        assert!(told.contains(expected), "{text}: {told}");
-        assert!(!told.contains("cret"), "{told}");
+        let message = refusal(text);
+        assert!(message.starts_with("~/.config/whizbang/config.toml, line "), "{message}");
+        assert!(message.contains(expected), "{text}: {message}");
+        assert!(!message.contains("cret"), "{message}");
     }
 }
 
 #[test]
 fn the_first_of_several_problems_points_to_the_rest() {
-    let told = refusal("a = 1\nb = 2\n[profile.c]\nd = 3\nurl = 'postgres://db'");
-    assert!(told.contains("line 1: unknown key `a`"), "{told}");
-    assert!(told.contains("see all 3 problems"), "{told}");
+    let message = refusal("a = 1\nb = 2\n[profile.c]\nd = 3\nurl = 'postgres://db'");
+    assert!(message.contains("line 1: unknown key `a`"), "{message}");
+    assert!(message.contains("see all 3 problems"), "{message}");
 }
 
 #[test]
@@ -92,8 +92,8 @@ fn an_unknown_profile_is_refused_with_the_known_ones() {
     assert!(refused(&flags, &env).contains("write [profile.c] into ~/.config/whizbang/config.toml"));
     let path = home.path().join(".config/whizbang/config.toml");
     write(&path, "[profile.a]\nurl='postgres://db'\n[profile.b]\nurl='postgres://db'");
-    let told = refused(&flags, &env);
-    assert!(told.contains("no profile `c`, which --profile names / use one of a, b from ~/"), "{told}");
+    let message = refused(&flags, &env);
+    assert!(message.contains("no profile `c`, which --profile names / use one of a, b from ~/"), "{message}");
     write(&path, "default_profile='x'\n[profile.a]\nurl='postgres://db'");
     assert!(refused(&SettingsFlags::default(), &env).contains("no profile `x`, which ~/.config"));
 }
@@ -102,8 +102,8 @@ fn an_unknown_profile_is_refused_with_the_known_ones() {
 fn a_file_that_is_named_must_exist_and_be_readable() {
     let home = tempfile::tempdir().unwrap();
     let env = surroundings(home.path());
-    let told = refused(&SettingsFlags::default(), &env.clone().with("WHIZBANG_CONFIG", "x.toml"));
-    assert!(told.contains("~/x.toml does not exist"), "{told}");
+    let message = refused(&SettingsFlags::default(), &env.clone().with("WHIZBANG_CONFIG", "x.toml"));
+    assert!(message.contains("~/x.toml does not exist"), "{message}");
     std::fs::create_dir_all(home.path().join(".config/whizbang/config.toml")).unwrap();
     assert!(refused(&SettingsFlags::default(), &env).contains("cannot read ~/.config/whizbang/config.toml"));
 }
@@ -198,12 +198,12 @@ fn a_command_s_output_is_parsed_like_any_url() {
     let env = surroundings(home.path()).with("PATH", std::env::var_os("PATH").unwrap());
     let path = home.path().join(".config/whizbang/config.toml");
     write(&path, "default_profile='a'\n[profile.a]\nurl_command = \"echo mysql://ann:s3cret@db\"");
-    let told = refused(&SettingsFlags::default(), &env);
+    let message = refused(&SettingsFlags::default(), &env);
     assert!(
-        told.contains("string from profile a in ~/.config/whizbang/config.toml is not a PostgreSQL URL"),
-        "{told}"
+        message.contains("string from profile a in ~/.config/whizbang/config.toml is not a PostgreSQL URL"),
+        "{message}"
     );
-    assert!(!told.contains("s3cret"));
+    assert!(!message.contains("s3cret"));
     write(&path, "default_profile='a'\n[profile.a]\nurl_command = \"echo locked >&2; exit 1\"");
     assert!(refused(&SettingsFlags::default(), &env).contains("failed (exit status: 1): locked"));
 }

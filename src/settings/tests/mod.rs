@@ -29,11 +29,11 @@ fn with_url(url: &str) -> SettingsFlags {
 
 #[track_caller]
 fn resolved(url: &str, env: &Env) -> Settings {
-    resolve(&with_url(url), env).unwrap_or_else(|error| panic!("{url}: {}", told(&error)))
+    resolve(&with_url(url), env).unwrap_or_else(|error| panic!("{url}: {}", error_text(&error)))
 }
 
 /// Message, causes and hints in one text.
-fn told(error: &Error) -> String {
+fn error_text(error: &Error) -> String {
     let cause = error.source().map(|cause| format!(": {cause}")).unwrap_or_default();
     format!("{error}{cause} / {}", error.hints().join(" / "))
 }
@@ -44,8 +44,8 @@ fn refused(flags: &SettingsFlags, env: &Env) -> String {
     match resolve(flags, env) {
         Ok(settings) => panic!("{flags:?} gives {}", settings.target),
         Err(error) => {
-            assert_eq!(error.status(), ExitStatus::Config, "{}", told(&error));
-            told(&error)
+            assert_eq!(error.status(), ExitStatus::Config, "{}", error_text(&error));
+            error_text(&error)
         }
     }
 }

@@ -127,8 +127,8 @@ fn saga_errors_name_their_line() {
             "a probe does not have",
         ),
     ] {
-        let told = refusal(text);
-        assert!(told.contains(expected), "{text}: {told}");
+        let message = refusal(text);
+        assert!(message.contains(expected), "{text}: {message}");
     }
 }
 
@@ -140,6 +140,6 @@ fn the_check_of_the_configuration_names_its_sagas() {
     write(&home.path().join(".config/whizbang/config.toml"), text);
     let flags = SettingsFlags { profile: Some("a".to_owned()), ..SettingsFlags::default() };
     let findings = crate::settings::check(&flags, &surroundings(home.path()));
-    let told = findings.into_iter().map(|finding| finding.message).collect::<Vec<_>>().join("\n");
-    assert!(told.contains("has sagas: x (only for a), y"), "{told}");
+    let message = findings.into_iter().map(|finding| finding.message).collect::<Vec<_>>().join("\n");
+    assert!(message.contains("has sagas: x (only for a), y"), "{message}");
 }

@@ -74,10 +74,10 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
         ("postgres://db?dbname=postgres://s3cret", "is a connection string"),
         ("postgres://db?connect_timeout=soon", "not a number of seconds"),
     ] {
-        let told = refused(&with_url(url), &homeless());
-        assert!(told.contains(expected), "{url}: {told}");
-        assert!(told.contains("--database-url"), "{url}: {told}");
-        assert!(!told.contains("s3cret"), "{url}: {told}");
+        let message = refused(&with_url(url), &homeless());
+        assert!(message.contains(expected), "{url}: {message}");
+        assert!(message.contains("--database-url"), "{url}: {message}");
+        assert!(!message.contains("s3cret"), "{url}: {message}");
     }
 }
 
@@ -156,8 +156,8 @@ fn an_address_is_where_the_host_is_reached_and_is_shown() {
     assert_eq!(alone.server.host.value, Host::Tcp("10.0.0.1".to_owned()));
     let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &homeless()).target;
     assert_eq!((tunnel.to_string().as_str(), tunnel.notes.len()), ("ann@db:6543/x at ::1", 0));
-    let told = refused(&with_url("postgres://db?hostaddr=other"), &homeless());
-    assert!(told.contains("hostaddr from --database-url is no IP address"), "{told}");
+    let message = refused(&with_url("postgres://db?hostaddr=other"), &homeless());
+    assert!(message.contains("hostaddr from --database-url is no IP address"), "{message}");
 }
 
 #[test]
@@ -190,8 +190,8 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
         ("postgres://a/x?target_session_attrs=master", "none of libpq's values"),
         ("postgres://a/x?load_balance_hosts=yes", "none of libpq's values"),
     ] {
-        let told = refused(&with_url(url), &env);
-        assert!(told.contains(expected), "{url}: {told}");
+        let message = refused(&with_url(url), &env);
+        assert!(message.contains(expected), "{url}: {message}");
     }
 }
 
@@ -221,8 +221,11 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
         assert_eq!(found.value.reveal(), password, "{string}");
     }
     // In JDBC, `ssl=true` verifies the server.
-    let told = refused(&with_url("jdbc:postgresql://db/x?ssl=true"), &homeless());
-    assert!(told.contains("sslmode verify-full") && told.contains("needs a root certificate"), "{told}");
+    let message = refused(&with_url("jdbc:postgresql://db/x?ssl=true"), &homeless());
+    assert!(
+        message.contains("sslmode verify-full") && message.contains("needs a root certificate"),
+        "{message}"
+    );
     let mode = |string: &str| resolved(string, &homeless()).target.sslmode.value.name();
     assert_eq!(mode("Host=db;SSL Mode=Require;Trust Server Certificate=true"), "require");
     assert_eq!(mode("jdbc:postgresql://db/x?ssl=true&sslmode=require"), "require");
@@ -249,16 +252,16 @@ fn a_service_goes_between_the_string_and_the_variables() {
     let named = env.clone().with("PGSERVICE", "orders").with("PGSERVICEFILE", "etc/pg_service.conf");
     assert_eq!(resolved("postgres:///x", &named).target.to_string(), "ann@no:1/x");
 
-    let told = refused(&SettingsFlags::default(), &env.clone().with("PGSERVICE", "gone"));
-    assert!(told.contains("there is no service `gone`, which PGSERVICE names"), "{told}");
+    let message = refused(&SettingsFlags::default(), &env.clone().with("PGSERVICE", "gone"));
+    assert!(message.contains("there is no service `gone`, which PGSERVICE names"), "{message}");
     for (line, expected) in [
         ("s3cret", "line 2: this is no `key=value`"),
         ("s3cret=x", "line 2: this is no parameter of libpq"),
         ("service=other", "line 2: a service cannot name another"),
     ] {
         write(&home.path().join("bad"), &format!("[bad]\n{line}\n"));
-        let told = refused(&with_url("service=bad servicefile=bad"), &env);
-        assert!(told.contains(expected) && !told.contains("s3cret"), "{told}");
+        let message = refused(&with_url("service=bad servicefile=bad"), &env);
+        assert!(message.contains(expected) && !message.contains("s3cret"), "{message}");
     }
 }
 

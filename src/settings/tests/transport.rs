@@ -19,10 +19,10 @@ fn sslmode_is_one_of_six_words() {
         assert_eq!((found.value, found.origin.to_string().as_str()), (mode, "PGSSLMODE"));
     }
     for mistyped in ["requires", "Require", "verify_full", "true"] {
-        let told = refused(&with_url(&format!("postgres://db?sslmode={mistyped}")), &homeless());
-        assert!(told.contains("none of libpq's modes") && told.contains("verify-full"), "{told}");
-        let told = refused(&with_url("postgres://db"), &homeless().with("PGSSLMODE", mistyped));
-        assert!(told.contains("from PGSSLMODE"), "{told}");
+        let message = refused(&with_url(&format!("postgres://db?sslmode={mistyped}")), &homeless());
+        assert!(message.contains("none of libpq's modes") && message.contains("verify-full"), "{message}");
+        let message = refused(&with_url("postgres://db"), &homeless().with("PGSSLMODE", mistyped));
+        assert!(message.contains("from PGSSLMODE"), "{message}");
     }
     let default = target("postgres://db", &homeless()).sslmode;
     assert_eq!((default.value, default.origin.to_string().as_str()), (SslMode::Prefer, "default"));
@@ -57,13 +57,16 @@ fn the_effective_mode_is_never_weaker_than_libpq_s() {
 #[test]
 fn verification_without_an_authority_is_refused() {
     for mode in ["verify-ca", "verify-full"] {
-        let told = refused(&with_url(&format!("postgres://db?sslmode={mode}")), &homeless());
-        assert!(told.contains("needs a root certificate") && told.contains("sslrootcert=system"), "{told}");
+        let message = refused(&with_url(&format!("postgres://db?sslmode={mode}")), &homeless());
+        assert!(
+            message.contains("needs a root certificate") && message.contains("sslrootcert=system"),
+            "{message}"
+        );
     }
     for mode in ["disable", "prefer", "require", "verify-ca"] {
-        let told =
+        let message =
             refused(&with_url(&format!("postgres://db?sslrootcert=system&sslmode={mode}")), &homeless());
-        assert!(told.contains("too weak"), "{told}");
+        assert!(message.contains("too weak"), "{message}");
     }
     let found = target("postgres://db?sslrootcert=system&sslmode=verify-full", &homeless());
     assert_eq!(found.root_certificates.unwrap().value, RootCertificates::System);
@@ -85,8 +88,8 @@ fn files_that_are_named_must_hold_what_they_should() {
         ("sslcert=c.pem&sslkey=junk.pem", "holds no private key"),
         ("sslcert=c.pem&sslkey=locked.pem", "holds no private key without a passphrase"),
     ] {
-        let told = refused(&with_url(&format!("postgres://db?{parameters}")), &env);
-        assert!(told.contains(expected), "{parameters}: {told}");
+        let message = refused(&with_url(&format!("postgres://db?{parameters}")), &env);
+        assert!(message.contains(expected), "{parameters}: {message}");
     }
     // Without TLS no file is looked at.
     assert!(
@@ -132,14 +135,18 @@ fn what_cannot_be_enforced_is_refused() {
         ("ssl_min_protocol_version", "PGSSLMINPROTOCOLVERSION", "TLSv1.3"),
         ("requiressl", "PGREQUIRESSL", "1"),
     ] {
-        let told = refused(&with_url(&format!("postgres://db?{parameter}={value}")), &homeless());
-        assert!(told.starts_with(&format!("{parameter} from --database-url is not supported")), "{told}");
-        let told = refused(&SettingsFlags::default(), &homeless().with(variable, value));
-        assert!(told.starts_with(&format!("{parameter} from {variable} is not supported")), "{told}");
-        assert!(told.contains(" / "), "no hint: {told}");
+        let message = refused(&with_url(&format!("postgres://db?{parameter}={value}")), &homeless());
+        assert!(
+            message.starts_with(&format!("{parameter} from --database-url is not supported")),
+            "{message}"
+        );
+        let message = refused(&SettingsFlags::default(), &homeless().with(variable, value));
+        assert!(message.starts_with(&format!("{parameter} from {variable} is not supported")), "{message}");
+        assert!(message.contains(" / "), "no hint: {message}");
     }
-    let told = refused(&SettingsFlags::default(), &homeless().with("PGDATABASE", "postgres://ann:s3cret@db"));
-    assert!(told.contains("is a connection string") && !told.contains("s3cret"), "{told}");
+    let message =
+        refused(&SettingsFlags::default(), &homeless().with("PGDATABASE", "postgres://ann:s3cret@db"));
+    assert!(message.contains("is a connection string") && !message.contains("s3cret"), "{message}");
 }
 
 #[test]
@@ -180,8 +187,11 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
             "run `unset PGCHANNELBINDING` / write `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require`",
         ),
     ] {
-        let told = refused(&with_url(string), env);
-        assert!(told.starts_with("channel_binding from ") && told.contains(hint), "{string}: {told}");
+        let message = refused(&with_url(string), env);
+        assert!(
+            message.starts_with("channel_binding from ") && message.contains(hint),
+            "{string}: {message}"
+        );
     }
 }
 
