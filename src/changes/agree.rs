@@ -9,14 +9,14 @@ use crate::ui::{self, Console};
 
 /// Gets approval to change `ready` of `all` items, and returns whether there was a prompt.
 ///
-/// `tell` describes the change before the prompt. Fails (5) if the operator declines or nobody can be asked.
+/// `describe_change` describes the change before the prompt. Fails (5) if the operator declines or nobody can be asked.
 pub fn agree(
     context: &mut Context<'_>,
     action: Action,
     schema: &str,
     yes: bool,
     (ready, all): (usize, usize),
-    tell: impl FnOnce(&mut Console),
+    describe_change: impl FnOnce(&mut Console),
 ) -> Result<bool> {
     if context.settings.is_production() {
         let target = &context.settings.target;
@@ -31,7 +31,7 @@ pub fn agree(
         Approval::Given => Ok(false),
         Approval::Missing => Err(missing(action)),
         Approval::Ask => {
-            tell(context.console);
+            describe_change(context.console);
             let question = format!("{} {ready} of {all}?", action.name());
             let yes = if context.settings.is_production() {
                 let database = context.settings.target.database.value.clone();

@@ -40,14 +40,14 @@ impl Requirements {
     }
 
     /// Prints the requirements. `approval` lists the approving flags, and `also` anything needed besides flags.
-    pub fn tell(&self, console: &mut Console, approval: &[String], also: &[&str]) {
+    pub fn print(&self, console: &mut Console, approval: &[String], also: &[&str]) {
         // If nothing would change without one particular set of flags, that set is a requirement.
         let alone = match (self.ready, self.more.len()) {
             (0, 1) => self.more.first_key_value().map(|(flags, _)| flags.clone()),
             _ => None,
         };
         if alone.is_none() {
-            self.tell_more(console);
+            self.print_override_flags(console);
         }
         if self.ready == 0 && self.more.is_empty() {
             console.note(&format!("{DRY}; the real run would change nothing either"));
@@ -65,7 +65,7 @@ impl Requirements {
     }
 
     /// Prints which flags would allow more items.
-    pub fn tell_more(&self, console: &mut Console) {
+    pub fn print_override_flags(&self, console: &mut Console) {
         let more = if self.ready > 0 { " more" } else { "" };
         for (flags, count) in &self.more {
             console.note(&format!("{count}{more} would be done with {flags}"));

@@ -26,7 +26,7 @@ pub fn missing(operation: Uuid, action: &str) -> Error {
 }
 
 /// Describes the approval status of an operation, or returns `None` if it needs no approval.
-pub fn told(operation: &Operation, now: Instant) -> Option<String> {
+pub fn approval_status(operation: &Operation, now: Instant) -> Option<String> {
     if let Some(broken) = operation.glass_broken_at {
         return Some(format!("it went on without the approval of a second person {}", broken.ago(now)));
     }

@@ -62,7 +62,7 @@ impl Trial {
     }
 
     /// Explains why only the plan is shown, if the trial was skipped or failed.
-    pub fn tell(&self, console: &mut Console) {
+    pub fn print_why_plan_only(&self, console: &mut Console) {
         if let Some(why) = self.not_tried {
             console.note(&format!("this dry run is the plan alone: {why}"));
         }
@@ -75,7 +75,7 @@ impl Trial {
         }
     }
 
-    /// Prints what the real run would need (see [`Requirements::tell`]), or that it would be refused.
+    /// Prints what the real run would need (see [`Requirements::print`]), or that it would be refused.
     pub fn conclude(
         &self,
         console: &mut Console,
@@ -85,10 +85,10 @@ impl Trial {
     ) {
         match &self.refusal {
             Some(refusal) => {
-                requirements.tell_more(console);
+                requirements.print_override_flags(console);
                 console.note(&format!("{DRY}; the real run would be refused: {refusal}"));
             }
-            None => requirements.tell(console, approval, also),
+            None => requirements.print(console, approval, also),
         }
     }
 }

@@ -235,7 +235,7 @@ fn planned(
 }
 
 /// Warns about parked rows that are about to run, saying who parked them, when and why.
-pub async fn tell_parked(tx: &mut ReadTx<'_>, planned: &mut [Planned<WorkRow>]) -> Result<()> {
+pub async fn warn_about_parked(tx: &mut ReadTx<'_>, planned: &mut [Planned<WorkRow>]) -> Result<()> {
     let now = tx.now();
     let parked = rows(planned.iter()).filter(|row| !is_due(row.scheduled_for, now));
     let parks = parks::latest(tx, &parked.map(|row| row.message_id).collect::<Vec<_>>()).await?;

@@ -199,7 +199,7 @@ impl Classify {
         }
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         unknown.iter().for_each(|warning| context.console.warn(warning));
-        next_steps::tell(context.console, &steps);
+        next_steps::print(context.console, &steps);
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
 

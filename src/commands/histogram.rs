@@ -128,7 +128,7 @@ pub fn print(
             None => format!("{flag} {}", quote(&key)),
         };
         let command = Command::new(format!("{list} {condition}")).of(service.as_str());
-        next_steps::tell(context.console, &[("list one group", command)]);
+        next_steps::print(context.console, &[("list one group", command)]);
     }
     Ok(status)
 }

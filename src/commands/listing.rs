@@ -191,7 +191,7 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags
         console.note(note);
     }
     console.offer_next(&page);
-    next_steps::tell(console, &steps);
+    next_steps::print(console, &steps);
     Ok(flags.status(context, page.count))
 }
 

@@ -113,7 +113,7 @@ pub fn count(selection: &Value) -> String {
 }
 
 /// Says which messages a recorded look covered.
-pub fn told(selection: &Value) -> String {
+pub fn describe_selection(selection: &Value) -> String {
     match selection["ids"].as_array() {
         Some(ids) => {
             let ids: Vec<&str> = ids.iter().filter_map(Value::as_str).collect();

@@ -7,7 +7,7 @@ use crate::ui::Console;
 pub type Step = (&'static str, Command);
 
 /// Prints the steps on standard error if the report is a table.
-pub fn tell(console: &mut Console, steps: &[Step]) {
+pub fn print(console: &mut Console, steps: &[Step]) {
     if !console.layout().is_for_people() {
         return;
     }

@@ -55,7 +55,7 @@ impl Overview {
         let status = Vitals::status(&services);
         let mut notes: Vec<String> = services
             .iter()
-            .filter_map(|service| Some(service.circumstances.as_ref()?.told(&service.service)))
+            .filter_map(|service| Some(service.circumstances.as_ref()?.service_notes(&service.service)))
             .flatten()
             .collect();
         let layout = context.console.layout();

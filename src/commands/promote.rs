@@ -87,9 +87,9 @@ impl Promote {
         if let Some(operation) = context.made.filter(|_| self.report) {
             let report = Report::of(operation, &self.change).run(context).await;
             report.map_err(|error| {
-                let told =
+                let message =
                     format!("the messages are moved, but the report of them could not be made: {error}");
-                error.with_message(told)
+                error.with_message(message)
             })?;
         }
         Ok(status)

@@ -40,7 +40,7 @@ struct Manager {
     /// Whether it requires root. Homebrew refuses to run as root.
     as_root: bool,
     /// Side effects of installing the packages.
-    besides: Option<&'static str>,
+    side_effects: Option<&'static str>,
 }
 
 const MANAGERS: [Manager; 4] = [
@@ -50,7 +50,9 @@ const MANAGERS: [Manager; 4] = [
         install: &["install", "-y", "--no-install-recommends"],
         server: "postgresql",
         as_root: true,
-        besides: Some("The package also starts a PostgreSQL service of its own, which is not used here."),
+        side_effects: Some(
+            "The package also starts a PostgreSQL service of its own, which is not used here.",
+        ),
     },
     Manager {
         program: "dnf",
@@ -58,7 +60,7 @@ const MANAGERS: [Manager; 4] = [
         install: &["install", "-y"],
         server: "postgresql-server",
         as_root: true,
-        besides: None,
+        side_effects: None,
     },
     Manager {
         program: "apk",
@@ -66,7 +68,7 @@ const MANAGERS: [Manager; 4] = [
         install: &["add", "--update-cache"],
         server: "postgresql",
         as_root: true,
-        besides: None,
+        side_effects: None,
     },
     Manager {
         program: "brew",
@@ -74,7 +76,7 @@ const MANAGERS: [Manager; 4] = [
         install: &["install"],
         server: "postgresql@18",
         as_root: false,
-        besides: None,
+        side_effects: None,
     },
 ];
 
@@ -86,7 +88,7 @@ pub struct Installation {
     /// This user cannot run them.
     needs_root: bool,
     /// A sentence that describes the side effects.
-    pub besides: Option<&'static str>,
+    pub side_effects: Option<&'static str>,
 }
 
 impl Installation {
@@ -105,7 +107,7 @@ impl Installation {
         let install = begin().chain(manager.install.iter().copied()).chain(names);
         let commands = refresh.map(Iterator::collect).into_iter().chain([install.collect()]).collect();
         let needs_root = manager.as_root && !is_root && !by_sudo;
-        Some(Self { commands, path: path.to_owned(), needs_root, besides: manager.besides })
+        Some(Self { commands, path: path.to_owned(), needs_root, side_effects: manager.side_effects })
     }
 
     /// Runs the commands, whose output goes to standard error: standard output is for reports.

@@ -31,10 +31,10 @@ impl DemoPaths {
         let config = demo_config_path(env).ok_or_else(|| {
             Error::config("there is no home folder").hint("set WHIZBANG_DEMO_DIR to a folder")
         })?;
-        let beside = config.parent().map(PathBuf::from).unwrap_or_default();
+        let config_folder = config.parent().map(PathBuf::from).unwrap_or_default();
         let chosen = env.var("WHIZBANG_DEMO_DIR").is_some();
-        let reached = chosen || Account::for_server()?.can_reach(&beside);
-        let folder = if reached { beside } else { PathBuf::from(FOLDER_FOR_ROOT) };
+        let reached = chosen || Account::for_server()?.can_reach(&config_folder);
+        let folder = if reached { config_folder } else { PathBuf::from(FOLDER_FOR_ROOT) };
         Ok(Self { config, folder })
     }
 

@@ -80,7 +80,11 @@ impl MessageFilter {
 
     /// Says how local times were understood; nothing before they are resolved.
     pub fn local_times(&self) -> Vec<String> {
-        [&self.older_than, &self.newer_than].into_iter().flatten().filter_map(Bound::told).collect()
+        [&self.older_than, &self.newer_than]
+            .into_iter()
+            .flatten()
+            .filter_map(Bound::local_time_note)
+            .collect()
     }
 
     /// Whether there is a condition that the database can check. It cannot check signatures and verdicts.

@@ -56,7 +56,7 @@ impl Fate {
     }
 
     /// The wording for people.
-    pub const fn told(self) -> &'static str {
+    pub const fn label(self) -> &'static str {
         match self {
             Self::DeadAgain => "died again",
             Self::Refused => "not taken back by the service",

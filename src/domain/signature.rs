@@ -82,7 +82,7 @@ pub fn exception_types(text: &str) -> Vec<&str> {
 }
 
 /// The exception messages without their frames, innermost first. Text that is not an exception is returned whole.
-pub fn told(text: &str) -> Vec<&str> {
+pub fn exception_messages(text: &str) -> Vec<&str> {
     exception::chain(beginning(last_error(text))).into_iter().map(|found| found.message).collect()
 }
 

@@ -36,21 +36,21 @@ mod tests {
     #[test]
     fn only_words_after_a_one_word_reason_count_as_unquoted() {
         const ID: &str = "01980c7e-3f5a-7c11-8a2b-0123456789ab";
-        let told = |line: &[&str]| {
+        let hint_for = |line: &[&str]| {
             let argv: Vec<String> = line.iter().map(|word| (*word).to_owned()).collect();
             reason(&argv, |word| word == "called").map(|error| error.hints().concat())
         };
         let hint = Some("write `--reason 'customer called twice'`".to_owned());
-        assert_eq!(told(&["replay", ID, "--reason", "customer", "called", "twice", "--yes"]), hint);
-        assert_eq!(told(&["replay", "--reason", "customer", "called", "twice", ID]), hint);
-        assert_eq!(told(&["replay", "--reason", "the customer", "called"]), None);
-        assert_eq!(told(&["replay", "called", "--reason", "customer", ID]), None);
-        assert_eq!(told(&["replay", "--reason"]), None);
-        assert_eq!(told(&["replay", "--reason=customer", "called", "twice", ID]), hint);
+        assert_eq!(hint_for(&["replay", ID, "--reason", "customer", "called", "twice", "--yes"]), hint);
+        assert_eq!(hint_for(&["replay", "--reason", "customer", "called", "twice", ID]), hint);
+        assert_eq!(hint_for(&["replay", "--reason", "the customer", "called"]), None);
+        assert_eq!(hint_for(&["replay", "called", "--reason", "customer", ID]), None);
+        assert_eq!(hint_for(&["replay", "--reason"]), None);
+        assert_eq!(hint_for(&["replay", "--reason=customer", "called", "twice", ID]), hint);
         let list = format!("{ID},{ID}");
         for ids in [&["called", "@ids.txt"][1..], &[&list], &[&list, "called"], &["01980c7e-3f5a", "called"]]
         {
-            assert_eq!(told(&[&["replay", "--reason", "customer"], ids].concat()), None, "{ids:?}");
+            assert_eq!(hint_for(&[&["replay", "--reason", "customer"], ids].concat()), None, "{ids:?}");
         }
     }
 }

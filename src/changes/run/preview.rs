@@ -68,7 +68,7 @@ impl Change<'_> {
                 .console
                 .note(&format!("The plan is kept, and nothing of it is done yet. Do it with {apply}"));
         } else {
-            trial.tell(context.console);
+            trial.print_why_plan_only(context.console);
             self.print_requirements(context, &assessment, awaits || trial.second_person, &trial);
         }
         Ok(if self.named.is_some() { ExitStatus::Ok } else { context.status_of_list(count) })

@@ -215,14 +215,16 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Ve
     let (id, reason) = (letter.dead_letter_id, letter.failure_reason);
     let by_service = only_by_service(rules, letter);
     let step = next_step(reason, if by_service && asked { 0 } else { letter.recovery_attempts });
-    let mut told = vec![step.sentence(reason)];
+    let mut sentences = vec![step.sentence(reason)];
     match step {
         PolicyStep::End { policy } if by_service && policy.max_attempts == 0 => {}
         PolicyStep::End { .. } if by_service => {
             let retry = command!("dlq retry-by-service {id}");
-            told.push(format!("{retry} gives it new tries, if its error allows any"));
+            sentences.push(format!("{retry} gives it new tries, if its error allows any"));
         }
-        PolicyStep::End { .. } => told.push(format!("{} puts it back all the same", command!("replay {id}"))),
+        PolicyStep::End { .. } => {
+            sentences.push(format!("{} puts it back all the same", command!("replay {id}")))
+        }
         PolicyStep::Recover { .. } => {
             let lost = match SourceTable::from_wh_name(&letter.source_table) {
                 Some(_) if rules.follows_message => "its place in the stream",
@@ -239,16 +241,16 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Ve
                 true => String::new(),
                 false => format!("; {} keeps more", command!("replay {id}")),
             };
-            told.push(format!("the service's recovery loses {lost}{keeps}"));
+            sentences.push(format!("the service's recovery loses {lost}{keeps}"));
         }
     }
     if rules.follows_message && found.parked {
-        told.push(format!(
+        sentences.push(format!(
             "it was parked and comes back parked: it and the messages behind it wait until {}",
             command!("unpark {}", letter.source_id)
         ));
     }
-    told
+    sentences
 }
 
 /// Objects if only the service can put the message back, and its policy never does.

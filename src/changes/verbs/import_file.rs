@@ -191,8 +191,8 @@ impl ImportFile {
             return Ok((Self { file: RefCell::new(file), known, columns, places, digest }, ids));
         }
         let count = wrong.len();
-        let told = wrong.iter().take(MAX_LISTED_ERRORS);
-        Err(told.fold(
+        let listed = wrong.iter().take(MAX_LISTED_ERRORS);
+        Err(listed.fold(
             Error::usage(format!(
                 "{name}: {count} lines are no dead letters of an export; nothing was changed"
             )),

@@ -29,7 +29,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
                 && replay_table(other) == replay_table(letter)
                 && other.next(recovery).comes_back()
         };
-        let told = others.filter(comes_back).map(|other| {
+        let warnings = others.filter(comes_back).map(|other| {
             format!(
                 "the service {} put the message back from its other dead letter {}",
                 other.next(recovery).certainty(),
@@ -39,7 +39,7 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
         let odd = known.unreadable.iter().map(|odd| {
             format!("the service may put the message back from its other dead letter {}", odd.sentence())
         });
-        item.warnings.extend(told.chain(odd));
+        item.warnings.extend(warnings.chain(odd));
     }
     Ok(())
 }

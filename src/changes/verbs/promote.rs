@@ -257,7 +257,7 @@ impl Verb for Promoting {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
         tx.capabilities().require_dead_letters()?;
         let mut planned = work::find(tx, ids, &self.guards, self.action()).await?;
-        work::tell_parked(tx, &mut planned).await?;
+        work::warn_about_parked(tx, &mut planned).await?;
         self.lines.look(tx, &planned).await?;
         let ids: Vec<Uuid> = work::rows(planned.iter()).map(|row| row.message_id).collect();
         let mut earlier = BTreeMap::new();

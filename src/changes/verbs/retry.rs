@@ -96,7 +96,7 @@ impl Verb for Retrying {
             self.renewals.check(item, at, (retention, now), self.guards.table());
             self.cap.check(item);
         }
-        work::tell_parked(tx, &mut planned).await?;
+        work::warn_about_parked(tx, &mut planned).await?;
         Ok(planned)
     }
 

@@ -141,7 +141,7 @@ impl Verb for Unparking {
             self.renewals.check(item, due, (retention, now), self.guards.table());
             self.cap.check(item);
         }
-        work::tell_parked(tx, &mut planned).await?;
+        work::warn_about_parked(tx, &mut planned).await?;
         Ok(planned)
     }
 

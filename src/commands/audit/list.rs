@@ -105,7 +105,7 @@ pub async fn operations(
     let open = Operations::new(context, filter, TimeOrder::Newest, empty_note);
     let status = listing::run(context, &open, page).await?;
     if let Some((id, state)) = open.unfinished.take() {
-        next_steps::tell(context.console, &steps_to_finish(id, &state));
+        next_steps::print(context.console, &steps_to_finish(id, &state));
     }
     Ok(status)
 }

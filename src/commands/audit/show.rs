@@ -96,7 +96,11 @@ impl Show {
                     ));
                 }
                 if operation.action == Action::Look.name() {
-                    more.push(format!("{}: {}", operation.operation_id, looks::told(&operation.selection)));
+                    more.push(format!(
+                        "{}: {}",
+                        operation.operation_id,
+                        looks::describe_selection(&operation.selection)
+                    ));
                 }
                 if let Some(pruned) = pruned {
                     let (id, images) = (operation.operation_id, pruned.images);
@@ -132,7 +136,8 @@ impl Show {
                         true => bulk::operation(tx, operation.operation_id).await?,
                         false => None,
                     };
-                    let approval = approval.and_then(|operation| second_person::told(&operation, tx.now()));
+                    let approval =
+                        approval.and_then(|operation| second_person::approval_status(&operation, tx.now()));
                     found.push(RecordedOperation { operation, items, pruned, approval });
                 }
                 Ok(found)

@@ -68,8 +68,8 @@ pub(super) fn programs(console: &mut Console) -> Result<()> {
         }
         console.note("The demo needs a PostgreSQL server of its own, and PostgreSQL is not installed here.");
         console.note(&format!("This installs it: {installation}"));
-        if let Some(besides) = installation.besides {
-            console.note(besides);
+        if let Some(side_effects) = installation.side_effects {
+            console.note(side_effects);
         }
         Ok(allowed || confirm("Install it now?")?)
     };

@@ -101,7 +101,7 @@ impl ByError {
                     command!("dlq histogram --by tenant{typed} --signature {signature}").of(home.as_str()),
                 ),
             ];
-            next_steps::tell(context.console, &steps);
+            next_steps::print(context.console, &steps);
         }
         Ok(status)
     }

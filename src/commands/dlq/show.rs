@@ -113,7 +113,7 @@ impl Show {
         bodies.record(context, &self.payload.look.why(&context.settings)).await;
         let status = print(context, rows)?;
         warnings.iter().chain(&unknown).for_each(|warning| context.console.warn(warning));
-        next_steps::tell(context.console, &steps);
+        next_steps::print(context.console, &steps);
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
 }

@@ -34,12 +34,12 @@ impl Grants {
                 command!("migrate run")
             ));
         }
-        let (purpose, told) = match (self.read_only, self.approver) {
+        let (purpose, audience) = match (self.read_only, self.approver) {
             (true, _) => (Purpose::Looking, "looking"),
             (_, true) => (Purpose::Approving, "looking and approving what others planned"),
             _ => (Purpose::Acting, "looking and acting"),
         };
-        let mut script = format!("-- For {told}, by whizbang {}.\n", env!("CARGO_PKG_VERSION"));
+        let mut script = format!("-- For {audience}, by whizbang {}.\n", env!("CARGO_PKG_VERSION"));
         script.push_str(&privileges::grants(&needed, &self.role, purpose));
         script.push_str(
             "-- Recommended, so that live instances show by their sessions: GRANT pg_read_all_stats.\n",

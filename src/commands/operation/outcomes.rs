@@ -44,7 +44,7 @@ pub fn sentence(all: &[ItemFate]) -> String {
 }
 
 /// Prints the new errors of the first few messages that failed again, with commands that show more.
-pub fn tell_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemFate]) {
+pub fn print_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemFate]) {
     for one in refailed.iter().take(FEW) {
         let error = one.error.as_deref().map(first_line).unwrap_or_default();
         let error = truncate_width(&escape_terminal(error), ERROR_WIDTH).into_owned();
@@ -99,7 +99,7 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
     context.console.emit(&KIND, &groups, None, &summary)?;
     let all: i64 = fates.values().sum();
     let counts: Vec<String> =
-        Fate::ALL.iter().filter_map(|fate| Some(format!("{} {}", fates.get(fate)?, fate.told()))).collect();
+        Fate::ALL.iter().filter_map(|fate| Some(format!("{} {}", fates.get(fate)?, fate.label()))).collect();
     let counts = if counts.is_empty() {
         "none is left to follow, for none was changed or all were taken back".to_owned()
     } else {
@@ -126,7 +126,7 @@ pub static KIND: Kind<Group> = Kind {
             "outcome",
             "dead-again, refused (the service did not take it back), failing (waits, and failed since), maybe-deleted (gone, and it may have been deleted unhandled), waiting, settled (gone, no new dead letter), or processed",
         )
-        .shows(|group| WordAt { word: group.first.fate.name(), shown: group.first.fate.told(), at: None }.into()),
+        .shows(|group| WordAt { word: group.first.fate.name(), shown: group.first.fate.label(), at: None }.into()),
         Column::new(
             "evidence",
             "what tells so: dead-letter, row, event, receptor or cursor; null: nothing but that it is gone",

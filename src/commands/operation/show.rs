@@ -37,8 +37,8 @@ impl Show {
         let Operation { action, state, actor, reason, started_at, .. } = &found;
         let since = started_at.ago(context.now());
         context.console.note(&format!("{action}, {state}; planned {since} by {actor}: {reason}"));
-        if let Some(told) = second_person::told(&found, context.now()) {
-            context.console.note(&told);
+        if let Some(approval) = second_person::approval_status(&found, context.now()) {
+            context.console.note(&approval);
         }
         let id = self.id;
         let pruned = context.store.read_bare(async |tx| retention::pruned(tx, id).await).await?;
@@ -57,7 +57,7 @@ impl Show {
             outcomes::report(context, &found, self.id, self.each).await?;
         } else {
             report::report_recorded(context, self.id, action, found.tally()).await?;
-            tell_outcomes(context, self.id, &found).await;
+            print_outcomes(context, self.id, &found).await;
         }
         Ok(ExitStatus::Ok)
     }
@@ -67,7 +67,7 @@ impl Show {
 const MAX_OUTCOMES: u64 = 2_000;
 
 /// Summarizes the outcomes of the messages that the operation let run, and lists those that failed again.
-async fn tell_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operation) {
+async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operation) {
     let done = operation.tally().done;
     if done == 0 || !operation.action().is_some_and(lets_run) {
         return;
@@ -83,7 +83,7 @@ async fn tell_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operatio
         Ok(became) => {
             context.console.note(&format!("since then: {}", outcomes::sentence(&became)));
             let refailed: Vec<_> = became.iter().filter(|one| one.fate.refailed()).collect();
-            outcomes::tell_refailed(context.console, id, &refailed);
+            outcomes::print_refailed(context.console, id, &refailed);
         }
         // The requested report is already printed, so this is only a note.
         Err(error) => {

@@ -40,7 +40,7 @@ impl Watch {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&outcomes::KIND)?;
         let id = self.id;
-        let (mut told, mut known) = (String::new(), BTreeSet::new());
+        let (mut last_printed, mut known) = (String::new(), BTreeSet::new());
         loop {
             let operation = find(context, id).await?;
             context.store.aim_at(&operation.service)?;
@@ -55,14 +55,14 @@ impl Watch {
                 _ => String::new(),
             };
             let seen = format!("{}{left}", outcomes::sentence(&became));
-            if seen != told {
+            if seen != last_printed {
                 context.console.note(&seen);
-                told = seen;
+                last_printed = seen;
             }
             let again =
                 |one: &&ItemFate| one.fate.refailed() && known.insert((one.message_id, one.dead_letter_id));
             let again: Vec<&ItemFate> = became.iter().filter(again).collect();
-            outcomes::tell_refailed(context.console, id, &again);
+            outcomes::print_refailed(context.console, id, &again);
             if !operation.is_open() && waiting == 0 {
                 outcomes::report(context, &operation, id, false).await?;
                 return Ok(if refailed == 0 { ExitStatus::Ok } else { ExitStatus::Partial });

@@ -21,7 +21,7 @@ use crate::view::{Layout, wrap};
 const WIDTH: usize = 80;
 const INDENT: usize = 2;
 /// A longer text has its command below it.
-const LONGEST_BESIDE: usize = 44;
+const MAX_TEXT_BEFORE_COMMAND: usize = 44;
 /// The levels of the chart of dead letters per hour.
 const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
@@ -49,9 +49,9 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
     screen.ends(&format!("{} on {database}{nothing}", service.service), &instances(service, layout));
     let style = |state: State| if state == State::Critical { URGENT } else { SOON };
     let now = now.into_iter().flat_map(|need| {
-        let besides = outage(service).filter(|_| need.finding.name == "dead-letters");
+        let outage_line = outage(service).filter(|_| need.finding.name == "dead-letters");
         let (style, text) = (style(need.finding.state), need.text.to_owned());
-        [Line { style, text, command: Some(need.command) }].into_iter().chain(besides)
+        [Line { style, text, command: Some(need.command) }].into_iter().chain(outage_line)
     });
     screen.section(URGENT, "ACT NOW", starved(service).into_iter().chain(now).collect());
     screen.section(SOON, "NOT KNOWN", unseen(unknown(&service.findings)));
@@ -210,7 +210,8 @@ impl Screen {
         self.text.push('\n');
         self.line(style, title);
         let indent = " ".repeat(INDENT);
-        let short = lines.iter().map(|line| line.text.width()).filter(|width| *width <= LONGEST_BESIDE);
+        let short =
+            lines.iter().map(|line| line.text.width()).filter(|width| *width <= MAX_TEXT_BEFORE_COMMAND);
         let column = short.max().unwrap_or_default() + 2;
         for Line { style, text, command } in &lines {
             let command = command.as_ref().map(Command::line).unwrap_or_default();

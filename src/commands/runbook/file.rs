@@ -138,10 +138,13 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
     })?;
     let stem = || path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
     runbook(file, stem, &program).map_err(|all| {
-        let mut told = all.iter().map(|Mistake { at, what }| format!("line {}: {what}", line_of(*at)));
-        let first =
-            Error::config(format!("the runbook {shown} is wrong in {}", told.next().unwrap_or_default()));
-        told.fold(first, |error, more| error.hint(format!("it is wrong in {more}, too")))
+        let mut descriptions =
+            all.iter().map(|Mistake { at, what }| format!("line {}: {what}", line_of(*at)));
+        let first = Error::config(format!(
+            "the runbook {shown} is wrong in {}",
+            descriptions.next().unwrap_or_default()
+        ));
+        descriptions.fold(first, |error, more| error.hint(format!("it is wrong in {more}, too")))
     })
 }
 

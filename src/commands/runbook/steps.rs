@@ -106,16 +106,16 @@ impl Steps<'_> {
             before.iter().filter_map(|line| Some((line.name.as_str(), line.ran.as_ref()?))).collect();
         let mut as_if = None;
         for condition in &step.when {
-            let told = match self.dry_run
+            let effective = match self.dry_run
                 && self.book.steps.iter().any(|one| one.name == condition.step && changes(one))
             {
                 true => condition.of_preview(),
                 false => condition.clone(),
             };
-            if told != *condition {
+            if effective != *condition {
                 as_if = Some(format!("shown as if its condition on `{}` held", condition.step));
             }
-            match told.holds(ran.get(condition.step.as_str()).copied()) {
+            match effective.holds(ran.get(condition.step.as_str()).copied()) {
                 Ok(true) => {}
                 Ok(false) => {
                     let why = format!("its condition on `{}` does not hold", condition.step);

@@ -199,7 +199,7 @@ impl listing::List for BlockedStreams {
             survey,
             gaps: found.gaps,
             anybody: around.anybody(),
-            notes: around.told(&service),
+            notes: around.service_notes(&service),
         };
         self.all.borrow_mut().insert(service, known);
         let heads: Vec<&WorkRow> =

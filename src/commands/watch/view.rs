@@ -166,8 +166,10 @@ impl View {
         let layout = Layout { width: Some(columns), now: vitals.now, ..self.layout.clone() };
         let overview = screen(vitals, &self.database, &layout);
         let mut lines: Vec<Line> = overview.lines().map(Line::coloured).collect();
-        let circumstances =
-            vitals.circumstances.iter().flat_map(|circumstances| circumstances.told(&vitals.service));
+        let circumstances = vitals
+            .circumstances
+            .iter()
+            .flat_map(|circumstances| circumstances.service_notes(&vitals.service));
         let notes = self.rates().into_iter().chain(circumstances);
         lines.extend(notes.flat_map(|text| crate::view::wrap(&text, columns)).map(Line::plain));
         let mut section = |title: &str, items: Vec<(Item, String)>| {

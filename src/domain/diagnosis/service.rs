@@ -27,13 +27,13 @@ pub(super) fn late_to_be_grouped(row: &WorkRow, now: Instant) -> bool {
 impl Circumstances {
     /// Describes the stopped instances whose work will be taken over automatically.
     pub fn stopped(&self) -> Vec<String> {
-        let told =
+        let describe =
             |one: &InstanceFacts| Some(takeover(one.instance_id, self.freed_by(one.instance_id)?, self));
-        self.instances.iter().filter_map(told).collect()
+        self.instances.iter().filter_map(describe).collect()
     }
 
     /// All notes about the service as a whole.
-    pub fn told(&self, service: &str) -> Vec<String> {
+    pub fn service_notes(&self, service: &str) -> Vec<String> {
         self.stopped().into_iter().chain(self.hindrances(Some(service))).collect()
     }
 

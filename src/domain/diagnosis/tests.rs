@@ -369,7 +369,7 @@ fn remedies_are_whole_commands() {
 
 #[test]
 fn the_lease_of_a_live_instance_is_stolen_whatever_the_cause() {
-    let told = |schedule, expiry| {
+    let lane_with = |schedule, expiry| {
         let head = with(row(Outbox, 8), |f| {
             f.row.scheduled_for = schedule;
             f.row.instance_id = Some(OWN);
@@ -380,14 +380,14 @@ fn the_lease_of_a_live_instance_is_stolen_whatever_the_cause() {
     for (schedule, expiry) in
         [(Some(Instant::Infinity), Some(ahead(1))), (Some(ahead(9)), Some(ahead(1))), (None, None)]
     {
-        let lane = told(schedule, expiry);
+        let lane = lane_with(schedule, expiry);
         for command in lane.remedies.iter().filter_map(|remedy| remedy.command.as_ref()) {
             assert!(command.contains(" --steal"), "{command}");
         }
         let release = lane.remedies.iter().find(|remedy| remedy.name == "release").unwrap();
         assert_eq!(release.effect == "refused: its instance is alive", expiry.is_some(), "{release:?}");
     }
-    let expired = told(Some(Instant::Infinity), Some(ago(1)));
+    let expired = lane_with(Some(Instant::Infinity), Some(ago(1)));
     assert!(
         expired
             .remedies
@@ -442,7 +442,7 @@ fn where_the_service_keeps_no_dead_letters_none_is_promised() {
         f.row.scheduled_for = Some(ahead(4));
         f.row.attempts = 11;
     });
-    let told = |promotion| {
+    let advice_for = |promotion| {
         let facts = LaneFacts {
             lane: Lane { table: Outbox, perspective: None },
             rows: vec![head.clone()],
@@ -453,13 +453,13 @@ fn where_the_service_keeps_no_dead_letters_none_is_promised() {
         let wait = lane.remedies.iter().find(|remedy| remedy.name == "wait").unwrap().clone();
         (lane.notes.join("; ").contains("to the dead letters"), wait.claimable, wait.effect)
     };
-    let (noted, claimable, effect) = told(Promotion::Ready);
+    let (noted, claimable, effect) = advice_for(Promotion::Ready);
     assert_eq!((noted, claimable), (true, Some(9)));
     assert_eq!(
         effect,
         "in 4m the service moves it to the dead letters without running it (after 10 attempts by default); 9 messages behind it can run"
     );
-    let (noted, claimable, effect) = told(Promotion::Impossible);
+    let (noted, claimable, effect) = advice_for(Promotion::Impossible);
     assert_eq!((noted, claimable), (false, Some(10)));
     assert!(effect.starts_with("it runs in 4m"), "{effect}");
 }
@@ -681,13 +681,13 @@ fn the_partition_map_overrides_other_ownership() {
     assert_eq!(named(Some(GONE), None), ("partition-without-owner", true));
     assert_eq!(named(None, None), ("partition-without-owner", true));
     let owned = |instance_id, overdue| Partitions { instance_id, count: 3, first: 7, overdue };
-    let told = |partitions| Circumstances { partitions, ..around() }.hindrances(None);
-    assert!(told(vec![owned(Some(OWN), 0)]).is_empty());
+    let hindrances = |partitions| Circumstances { partitions, ..around() }.hindrances(None);
+    assert!(hindrances(vec![owned(Some(OWN), 0)]).is_empty());
     assert!(
-        told(vec![owned(None, 0), owned(Some(OWN), 0)])[0]
+        hindrances(vec![owned(None, 0), owned(Some(OWN), 0)])[0]
             .starts_with("3 partitions (7 first) have no live owner")
     );
-    assert!(told(vec![owned(Some(OWN), 1)])[0].contains("should have handed 1 partition over"));
+    assert!(hindrances(vec![owned(Some(OWN), 1)])[0].contains("should have handed 1 partition over"));
 }
 
 #[test]
@@ -718,7 +718,7 @@ fn the_requested_message_is_described_when_it_is_not_first() {
     let head = with(row(Outbox, 8), |f| f.row.scheduled_for = Some(Instant::Infinity));
     let (first, asked) = (head.row.message_id, row(Outbox, 5));
     let id = asked.row.message_id;
-    let told = |asked_for| {
+    let answer_for = |asked_for| {
         let facts = LaneFacts {
             lane: Lane { table: Outbox, perspective: None },
             rows: vec![head.clone(), asked.clone()],
@@ -728,10 +728,10 @@ fn the_requested_message_is_described_when_it_is_not_first() {
         diagnose(facts, &around(), None).asked
     };
     assert_eq!(
-        told(id),
+        answer_for(id),
         Some(format!("{id} (OrderPlaced) waits behind {first}, and can run once that one is out of the way"))
     );
-    assert_eq!(told(first), None);
+    assert_eq!(answer_for(first), None);
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use super::{Limits, status};
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::signature::{self, ErrorSignature, signature, told};
+use crate::domain::signature::{self, ErrorSignature, exception_messages, signature};
 use crate::domain::tools::instant::Instant;
 
 /// The state of a dependency's circuit breaker.
@@ -84,7 +84,8 @@ impl<'a> Case<'a> {
 
     /// Finds one of `words` in the exception messages, ignoring case.
     pub(super) fn says(&self, words: &[&'static str]) -> Option<&'static str> {
-        let messages: Vec<String> = told(self.error?).into_iter().map(str::to_ascii_lowercase).collect();
+        let messages: Vec<String> =
+            exception_messages(self.error?).into_iter().map(str::to_ascii_lowercase).collect();
         words.iter().copied().find(|words| messages.iter().any(|message| message.contains(words)))
     }
 

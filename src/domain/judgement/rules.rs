@@ -153,8 +153,8 @@ fn declined(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let status = case.status.filter(|status| matches!(status, 401 | 403 | 407));
     let why = status.map(|status| format!("status {status}"));
-    let told = || case.says(wording::BROKEN).or_else(|| sqlstate(case, &MISSING_STATES));
-    let why = why.or_else(|| told().map(str::to_owned))?;
+    let from_error_text = || case.says(wording::BROKEN).or_else(|| sqlstate(case, &MISSING_STATES));
+    let why = why.or_else(|| from_error_text().map(str::to_owned))?;
     Some((Verdict::Page, format!("{why}: no other try helps before somebody mends it")))
 }
 

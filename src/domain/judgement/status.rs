@@ -1,6 +1,6 @@
 //! The HTTP-like status in an error text.
 
-use crate::domain::signature::told;
+use crate::domain::signature::exception_messages;
 
 /// Reason phrases that mark the preceding number as a status.
 const PHRASES: [&str; 23] = [
@@ -68,7 +68,7 @@ const BEFORE: usize = 40;
 ///
 /// A number only counts after words such as `status code`, or before its reason phrase.
 pub(super) fn status(text: &str) -> Option<u16> {
-    told(text).iter().find_map(|message| in_message(message))
+    exception_messages(text).iter().find_map(|message| in_message(message))
 }
 
 fn in_message(message: &str) -> Option<u16> {

@@ -128,7 +128,7 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
                 .or_else(|| newest(&|_| true))?
         }
     };
-    Some(beside(chosen, candidates, ambiguous))
+    Some(choice_with_rivals(chosen, candidates, ambiguous))
 }
 
 /// Newest last.
@@ -136,7 +136,11 @@ fn age(candidate: &Candidate) -> (crate::domain::tools::instant::Instant, Uuid) 
     (candidate.letter.dead_lettered_at, candidate.letter.dead_letter_id)
 }
 
-fn beside(chosen: &Candidate, candidates: &[Candidate], ambiguous: Vec<Rc<DeadLetter>>) -> Choice {
+fn choice_with_rivals(
+    chosen: &Candidate,
+    candidates: &[Candidate],
+    ambiguous: Vec<Rc<DeadLetter>>,
+) -> Choice {
     let letter = &chosen.letter;
     let rivals = candidates.iter().filter(|other| {
         other.letter.source_id == letter.source_id

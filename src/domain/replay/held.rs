@@ -9,7 +9,7 @@ const RESERVED: &str = ": reserved for operation ";
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Holder {
     /// A sentence saying who holds the dead letter, since when and why.
-    pub told: String,
+    pub sentence: String,
     /// The message was only promoted out of the way, to be replayed with others once the cause is fixed.
     pub promoted: bool,
 }
@@ -20,16 +20,16 @@ pub fn held(notes: &str) -> Option<Holder> {
     let known = notes.lines().rev().find(|line| kept(line).is_some() || line.contains(RESERVED));
     let Some(last) = known else {
         let note = notes.lines().next_back().filter(|line| !line.trim().is_empty());
-        let told = note.map_or_else(
+        let sentence = note.map_or_else(
             || "an operator holds it".to_owned(),
             |note| format!("an operator holds it: {note}"),
         );
-        return Some(Holder { told, promoted: false });
+        return Some(Holder { sentence, promoted: false });
     };
     let (mark, what) = kept(last)?;
     let (who, why) = last.split_once(mark)?;
     let (since, who) = who.split_once(' ')?;
-    Some(Holder { told: format!("{who} {what} {since}: {why}"), promoted: mark == KEPT[1].0 })
+    Some(Holder { sentence: format!("{who} {what} {since}: {why}"), promoted: mark == KEPT[1].0 })
 }
 
 #[cfg(test)]
@@ -40,9 +40,9 @@ mod tests {
     fn the_last_hold_tells_who_why_and_since_when() {
         let notes = "2026-12-01T08:00:00Z bob: hold: old\n2026-12-02T08:00:00Z ann@ops: hold: wait: the fix is not out [INC-7]\n\
                      2026-12-03T08:00:00Z bob: seen";
-        let told = "ann@ops has held it since 2026-12-02T08:00:00Z: wait: the fix is not out [INC-7]";
-        let holder = |told: &str, promoted| Some(Holder { told: told.to_owned(), promoted });
-        assert_eq!(held(notes), holder(told, false));
+        let sentence = "ann@ops has held it since 2026-12-02T08:00:00Z: wait: the fix is not out [INC-7]";
+        let holder = |sentence: &str, promoted| Some(Holder { sentence: sentence.to_owned(), promoted });
+        assert_eq!(held(notes), holder(sentence, false));
         assert_eq!(held(&format!("{notes}\n2026-12-04T08:00:00Z bob: reserved for operation 1: r")), None);
         assert_eq!(held("finance looks at it"), holder("an operator holds it: finance looks at it", false));
         let moved = "bob took it out of the way at 2026-12-03T08:00:00Z: never run this";

@@ -115,7 +115,7 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
     if rules.found_unasked
         && let Some(keeper) = facts.details.held.as_ref().filter(|keeper| !keeper.promoted)
     {
-        return vec![Objection::unless("--override-disposition", "held", keeper.told.clone())];
+        return vec![Objection::unless("--override-disposition", "held", keeper.sentence.clone())];
     }
     match (letter.recovery_status, letter.disposition) {
         (RecoveryStatus::GIVEN_UP, _) => {
@@ -317,10 +317,10 @@ fn kept_back(details: &Details, rules: Rules) -> Option<String> {
 /// Warnings to show before the replay.
 pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<String> {
     let details = &facts.details;
-    let mut told: Vec<String> = details.held.iter().map(|keeper| keeper.told.clone()).collect();
+    let mut sentences: Vec<String> = details.held.iter().map(|keeper| keeper.sentence.clone()).collect();
     if !facts.choice.given_up.is_empty() {
         let others: Vec<String> = facts.choice.given_up.iter().map(|letter| named(letter)).collect();
-        told.push(format!(
+        sentences.push(format!(
             "other dead letters of the message are settled, and stay so: {}",
             others.join(", ")
         ));
@@ -328,42 +328,42 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     if let Place::Tail(..) | Place::Among(_) = facts.place
         && facts.table == Some(WorkTable::Outbox)
     {
-        told.push(format!("it goes {}", facts.place.phrase()));
+        sentences.push(format!("it goes {}", facts.place.phrase()));
     }
-    told.extend(kept_back(details, rules));
+    sentences.extend(kept_back(details, rules));
     match facts.table {
-        Some(WorkTable::Outbox) => told.push(MAY_BE_DROPPED.to_owned()),
+        Some(WorkTable::Outbox) => sentences.push(MAY_BE_DROPPED.to_owned()),
         Some(WorkTable::Inbox) if rules.follows_message && !facts.handed_over => {
-            told.push("its place in the stream is not kept: it goes behind what waits there".to_owned());
+            sentences.push("its place in the stream is not kept: it goes behind what waits there".to_owned());
         }
-        Some(WorkTable::Inbox) if facts.stream_id.is_none() && rules.split_inbox => told.push(
+        Some(WorkTable::Inbox) if facts.stream_id.is_none() && rules.split_inbox => sentences.push(
             "without a stream it is not claimed while another instance owns any stream, and it is deleted when that lasts"
                 .to_owned(),
         ),
         Some(WorkTable::Perspective) => {
             match details.cursor {
-                Cursor::Past => told.push("its projection is past it and will rewind to it".to_owned()),
-                Cursor::On => told.push("its projection's cursor stands on its event already".to_owned()),
+                Cursor::Past => sentences.push("its projection is past it and will rewind to it".to_owned()),
+                Cursor::On => sentences.push("its projection's cursor stands on its event already".to_owned()),
                 Cursor::Before | Cursor::Missing => {}
             }
             if details.event.is_some_and(|event| !event.stamped) {
-                told.push("its event is not stamped yet, and the projection cannot apply it before that".to_owned());
+                sentences.push("its event is not stamped yet, and the projection cannot apply it before that".to_owned());
             }
         }
         _ => {}
     }
     if details.body == Body::InEventStore && facts.table != Some(WorkTable::Perspective) {
-        told.push("its dead letter has no body; the body comes from the event store".to_owned());
+        sentences.push("its dead letter has no body; the body comes from the event store".to_owned());
     }
     if let Some(count) = details.observations.filter(|&count| count >= MANY_OBSERVATIONS)
         && !rules.reset_observations
     {
-        told.push(format!(
+        sentences.push(format!(
             "it was seen {count} times, and the service may take it for poison; `--reset-observations` sets the count to 0"
         ));
     }
     if !facts.choice.chosen.copies.is_empty() {
-        told.push(format!(
+        sentences.push(format!(
             "the same dead letter is unrecovered in {}: a service that reads it there may run the message as well",
             facts.choice.chosen.copies.join(", ")
         ));
@@ -373,13 +373,13 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         && details.event.is_none()
         && facts.stream_id.is_some()
     {
-        told.push(
+        sentences.push(
             "its event is not in the event store: the service adds it there, and undo cannot take that back"
                 .to_owned(),
         );
     }
     if !restoration.inferred.is_empty() {
-        told.push(format!("taken from other messages of its type: {}", restoration.inferred.join(", ")));
+        sentences.push(format!("taken from other messages of its type: {}", restoration.inferred.join(", ")));
     }
-    told
+    sentences
 }

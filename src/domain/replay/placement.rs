@@ -34,7 +34,7 @@ pub struct Neighbours {
 pub struct Unplaced {
     pub message_id: Uuid,
     /// Its place when it was promoted, if recorded.
-    pub saved: Option<Saved>,
+    pub saved: Option<FormerPlace>,
     /// The best estimate of when it was first stored.
     pub original: Option<Instant>,
     pub neighbours: Neighbours,
@@ -42,7 +42,7 @@ pub struct Unplaced {
 
 /// A row's former place, which is free again. It outranks ids, because rows are not always stored in id order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Saved {
+pub struct FormerPlace {
     pub at: Instant,
     /// Its position, where the schema stored positions.
     pub position: Option<i64>,
@@ -328,7 +328,7 @@ mod tests {
 
     #[test]
     fn a_recorded_place_wins_over_the_ids() {
-        let row = |time, position| Some(Saved { at: at(time), position });
+        let row = |time, position| Some(FormerPlace { at: at(time), position });
         let placed = |saved, neighbours| {
             place(&[Unplaced { message_id: id(5), saved, original: None, neighbours }], at(1_000_000), false)
                 [0]

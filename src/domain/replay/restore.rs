@@ -40,8 +40,8 @@ pub fn restoration(facts: &Facts, has_priority: bool) -> Restoration {
     }
     let saved = details.saved_is_event.is_some();
     // The hops of a message tell its scope, source and priority (facts §3.6).
-    let told = saved || details.has_hops;
-    if has_priority && !told {
+    let saved_or_in_hops = saved || details.has_hops;
+    if has_priority && !saved_or_in_hops {
         lost.push("priority");
     }
     if facts.table == Some(WorkTable::Perspective) {
@@ -49,7 +49,7 @@ pub fn restoration(facts: &Facts, has_priority: bool) -> Restoration {
         return Restoration { source: "dead-letter", inferred, lost };
     }
     let event = details.event;
-    if event.is_none() && !told {
+    if event.is_none() && !saved_or_in_hops {
         lost.push("scope");
     }
     if !saved && !event.is_some_and(|event| event.flags) {

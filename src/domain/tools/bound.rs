@@ -36,7 +36,7 @@ impl Bound {
     }
 
     /// Says how a local time was understood; `None` for a text that means the same in every time zone.
-    pub fn told(&self) -> Option<String> {
+    pub fn local_time_note(&self) -> Option<String> {
         let at = self.at.get().filter(|_| matches!(self.typed, TypedTime::Local(..)))?;
         Some(format!("`{}` is local time: {}", self.text, at.rfc3339_local().replace(".000000", "")))
     }

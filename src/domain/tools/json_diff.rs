@@ -77,7 +77,7 @@ impl Walk {
         match (object(left), object(right), array(left), array(right)) {
             (Some(left), Some(right), ..) => self.objects(left, right),
             (.., Some(left), Some(right)) => self.arrays(left, right),
-            _ => self.tell(Change::Changed, Some(left), Some(right)),
+            _ => self.add_difference(Change::Changed, Some(left), Some(right)),
         }
     }
 
@@ -89,12 +89,14 @@ impl Walk {
                 Some((other, other_shown)) => {
                     walk.at(Side { value, shown }, Side { value: other, shown: other_shown });
                 }
-                None => walk.tell(Change::Removed, Some(Side { value, shown }), None),
+                None => walk.add_difference(Change::Removed, Some(Side { value, shown }), None),
             });
         }
         for (key, value) in right.value.iter().filter(|(key, _)| !left.value.contains_key(*key)) {
             let shown = right.shown.get(key).unwrap_or(&Value::Null);
-            self.within(key.clone(), |walk| walk.tell(Change::Added, None, Some(Side { value, shown })));
+            self.within(key.clone(), |walk| {
+                walk.add_difference(Change::Added, None, Some(Side { value, shown }))
+            });
         }
     }
 
@@ -109,8 +111,8 @@ impl Walk {
             let (of_left, of_right) = (side(&left, at), side(&right, at));
             self.within(at.to_string(), |walk| match (of_left, of_right) {
                 (true, true) => walk.at(left.element(at), right.element(at)),
-                (true, false) => walk.tell(Change::Removed, Some(left.element(at)), None),
-                _ => walk.tell(Change::Added, None, Some(right.element(at))),
+                (true, false) => walk.add_difference(Change::Removed, Some(left.element(at)), None),
+                _ => walk.add_difference(Change::Added, None, Some(right.element(at))),
             });
         }
     }
@@ -128,7 +130,7 @@ impl Walk {
         self.path.pop();
     }
 
-    fn tell(&mut self, change: Change, left: Option<Side<'_>>, right: Option<Side<'_>>) {
+    fn add_difference(&mut self, change: Change, left: Option<Side<'_>>, right: Option<Side<'_>>) {
         let shown = |side: Option<Side<'_>>| side.map(|side| side.shown.clone());
         let (left, right) = (shown(left), shown(right));
         self.found.push(Difference { path: self.path.clone(), change, left, right });

@@ -18,7 +18,7 @@ use crate::domain::replay::choice::{Choice, choose, replay_table, unrecovered};
 use crate::domain::replay::facts::{Details, Facts, Habits};
 use crate::domain::replay::objections::{Rules, objections, warnings};
 use crate::domain::replay::order::{LaterRan, ran};
-use crate::domain::replay::placement::{Place, Saved, Unplaced, place};
+use crate::domain::replay::placement::{FormerPlace, Place, Unplaced, place};
 use crate::domain::replay::restore::{Restoration, restoration};
 use crate::domain::saga::Definition;
 use crate::domain::saga::closed::MessageSaga;
@@ -104,11 +104,11 @@ pub async fn plan(
     let (details, odd) = replay_facts::details(tx, &found, &chosen).await?;
     let surroundings = replay_facts::surroundings(tx, &found, &chosen).await?;
     let deaths = replay_facts::deaths(tx, &found, &chosen).await?;
-    let untold =
+    let is_event_unknown =
         |known: &Details| known.before.is_none() && known.saved_is_event.is_none() && known.event.is_none();
     let types: BTreeSet<String> = letters()
         .filter(|letter| replay_table(letter) == Some(WorkTable::Inbox))
-        .filter(|letter| details.get(&letter.dead_letter_id).is_some_and(untold))
+        .filter(|letter| details.get(&letter.dead_letter_id).is_some_and(is_event_unknown))
         .map(|letter| letter.message_type.clone())
         .collect();
     let unknown_types: BTreeSet<String> =
@@ -360,7 +360,7 @@ impl Planner<'_> {
         let details = &item.facts.details;
         let saved = details
             .before
-            .and_then(|before| Some(Saved { at: before.created_at?, position: before.position }));
+            .and_then(|before| Some(FormerPlace { at: before.created_at?, position: before.position }));
         let made = crate::domain::tools::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
         Unplaced {

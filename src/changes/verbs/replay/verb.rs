@@ -197,8 +197,8 @@ impl Verb for Replaying {
                 let letters: Vec<Uuid> = handed_over.iter().map(|item| letter(item)).collect();
                 recovery::hand_over(tx, &letters).await?;
                 self.follow_up(tx, table, &handed_over, &mut side_effects).await?;
-                let told = Rung::Everyone(ring::everyone(tx, ring::DEAD_LETTER).await?);
-                rung.extend(handed_over.iter().map(|item| ((table, message(item)), told)));
+                let notified = Rung::Everyone(ring::everyone(tx, ring::DEAD_LETTER).await?);
+                rung.extend(handed_over.iter().map(|item| ((table, message(item)), notified)));
             }
             if members.is_empty() {
                 continue;

@@ -66,7 +66,7 @@ impl ByError {
                 ("list the first group", command!("dlq list{typed} --signature {signature}")),
                 ("see what a replay would do", command!("replay{typed} --signature {signature} --dry-run")),
             ];
-            next_steps::tell(fleet.console, &steps);
+            next_steps::print(fleet.console, &steps);
         }
         Ok(fleet.status_of_list(all))
     }
