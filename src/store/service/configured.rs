@@ -78,13 +78,13 @@ pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
             .because(error)
             .hint(format!("mend the query of {section} in the configuration file"));
     }
-    let told = Error::new(error.status(), message);
-    let told = match error.status() {
-        ExitStatus::Timeout => told
+    let explained = Error::new(error.status(), message);
+    let explained = match error.status() {
+        ExitStatus::Timeout => explained
             .hint(format!("give the query of {section} more time: its `timeout`, or `--statement-timeout`")),
-        _ => error.hints().iter().fold(told, |told, hint| told.hint(hint)),
+        _ => error.hints().iter().fold(explained, |explained, hint| explained.hint(hint)),
     };
-    told.because(error)
+    explained.because(error)
 }
 
 /// Whether the query itself is at fault: a syntax error, an unknown name, a type mismatch or an attempt to write.

@@ -1,6 +1,6 @@
 //! Everything that one service knows about a message, table by table.
 
-mod sightings;
+mod other_tables;
 
 use std::collections::BTreeSet;
 
@@ -35,11 +35,11 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
         not_searched: Vec::new(),
     };
     // The id is almost always a message id, in which case one batch fetches everything.
-    let [event, deduplication, receptors, runs, unsearched] = sightings::ask(tx, &[id, id]);
+    let [event, deduplication, receptors, runs, unsearched] = other_tables::ask(tx, &[id, id]);
     let questions = [
         incarnations::ask(tx, &[id]),
         work_rows::ask(tx, &[id]),
-        sightings::ask_changed(tx, id),
+        other_tables::ask_changed(tx, id),
         event,
         deduplication,
         receptors,
@@ -57,16 +57,16 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     }
     // Operations on dead letters and the event of a projection have other ids, so they need another query.
     if trace.dead.is_empty() && trace.event_id().unwrap_or(message_id) == id {
-        sightings::answered(tx, &mut trace, (&seen, &changed)).await?;
+        other_tables::answered(tx, &mut trace, (&seen, &changed)).await?;
     } else {
-        sightings::sightings(tx, &mut trace, id).await?;
+        other_tables::search(tx, &mut trace, id).await?;
     }
     let projections = projections(tx, &trace).await?;
     if !projections.is_empty() {
         work(tx, &mut trace, &projections).await?;
         dead_letters(tx, &mut trace, &projections).await?;
         let ids = [message_id].into_iter().chain(projections).collect();
-        sightings::of_messages(tx, &mut trace, ids).await?;
+        other_tables::of_messages(tx, &mut trace, ids).await?;
     }
     cursors(tx, &mut trace).await?;
     schedule(tx, &mut trace).await?;

@@ -171,9 +171,9 @@ async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promoti
     if !capabilities.dead_letters() {
         return Ok(Promotion::Impossible);
     }
-    let told = any_dead_letter && capabilities.services.len() == 1;
-    let told = told || promotion::generation(tx).await?.is_some();
-    Ok(if told { Promotion::Ready } else { Promotion::NeedsGeneration })
+    let generation_known = any_dead_letter && capabilities.services.len() == 1;
+    let generation_known = generation_known || promotion::generation(tx).await?.is_some();
+    Ok(if generation_known { Promotion::Ready } else { Promotion::NeedsGeneration })
 }
 
 /// Reads the service-wide facts: instances, rules and stream owners.

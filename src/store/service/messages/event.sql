@@ -1,5 +1,5 @@
 -- with: service/shapes/events_*.sql
--- Reads an event and whether its body exists. All queries of sightings.rs return the same columns and are sent in one
+-- Reads an event and whether its body exists. All queries of other_tables.rs return the same columns and are sent in one
 -- batch.
 -- $1 ids: the event, the message, then any others
 SELECT 'event' AS source, e.event_id AS id, e.stream_id AS stream_id, e.event_type::text AS name,

@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
 -- Lists this service's operations on some messages and dead letters, including the edit that created a message. It also
--- lists operations that only named them: those that failed entirely or found no row (flags: 1). See sightings.rs.
+-- lists operations that only named them: those that failed entirely or found no row (flags: 1). See other_tables.rs.
 -- $1 ids: the event, the message, then any others  $2 dead letters  $3 service
 SELECT 'operation' AS source, o.operation_id AS id, NULL::uuid AS stream_id, o.action AS name,
        o.started_at, NULL::timestamptz AS ended_at, i.ordinal::bigint AS number, NULL::int AS version,

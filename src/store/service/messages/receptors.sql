@@ -1,5 +1,5 @@
 -- needs: wh_receptor_processing.event_id
--- Reads what receptors did with an event, for sightings.rs. There is no index, so it runs only while the table is small
+-- Reads what receptors did with an event, for other_tables.rs. There is no index, so it runs only while the table is small
 -- (see unsearched.sql).
 -- $1 ids: the event, the message, then any others
 SELECT 'receptor' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, r.receptor_name::text AS name,

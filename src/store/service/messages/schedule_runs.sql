@@ -1,5 +1,5 @@
 -- needs: wh_schedule_runs
--- Finds the schedule runs of an occurrence, for sightings.rs. There is no index, so it runs only while the table is
+-- Finds the schedule runs of an occurrence, for other_tables.rs. There is no index, so it runs only while the table is
 -- small (see unsearched.sql).
 -- $1 ids: the event, the message, then any others
 SELECT 'run' AS source, r.schedule_id AS id, NULL::uuid AS stream_id, NULL::text AS name,

@@ -35,9 +35,9 @@ impl<'a> Images<'a> {
 
     /// The before-images of an operation's items, each with values that override it.
     pub fn recorded(operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Images<'static> {
-        let (ordinals, besides): (Vec<i32>, Vec<Value>) = items.unzip();
+        let (ordinals, overrides): (Vec<i32>, Vec<Value>) = items.unzip();
         Images::of(sql!("service/writes/rows/recorded.sql"), move |give| {
-            give.bind(operation).bind(ordinals.clone()).bind(besides.clone())
+            give.bind(operation).bind(ordinals.clone()).bind(overrides.clone())
         })
     }
 

@@ -15,9 +15,9 @@ use crate::store::postgres::read::{ReadTx, read, statement};
 
 const DOING: &str = "look for the message";
 
-/// The row type shared by all sighting queries. The meaning of the fields depends on `source`.
+/// The row type shared by all queries of this module. The meaning of the fields depends on `source`.
 #[derive(FromRow)]
-struct Sighting {
+struct TraceRow {
     source: String,
     id: Option<Uuid>,
     stream_id: Option<Uuid>,
@@ -35,7 +35,7 @@ struct Sighting {
     words: Option<Vec<Option<String>>>,
 }
 
-/// The queries behind [`sightings`], for batching. `ids` holds the event id, the message id, then any others.
+/// The queries behind [`search`], for batching. `ids` holds the event id, the message id, then any others.
 pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Inline; 5] {
     let of = |table, sql| Inline::new(if tx.capabilities().table(table) { sql } else { "" }).ids(ids);
     [
@@ -73,7 +73,7 @@ pub(super) async fn answered(
 
 /// Adds the event, deduplication, receptors, schedule runs, and our operations on the message and its dead letters.
 /// `id` is the id that was looked up.
-pub(super) async fn sightings(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uuid) -> Result<()> {
+pub(super) async fn search(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id: Uuid) -> Result<()> {
     let ids = vec![trace.event_id().unwrap_or(trace.message_id), trace.message_id, id];
     let seen = tx.batch(DOING, ask(tx, &ids)).await?;
     add_all(trace, &seen)?;
@@ -84,7 +84,7 @@ pub(super) async fn sightings(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, id:
 
 fn add_all(trace: &mut MessageTrace, seen: &[Vec<PgRow>]) -> Result<()> {
     for rows in seen {
-        read(DOING, rows)?.into_iter().for_each(|sighting| add(trace, sighting));
+        read(DOING, rows)?.into_iter().for_each(|row| add(trace, row));
     }
     Ok(())
 }
@@ -92,8 +92,8 @@ fn add_all(trace: &mut MessageTrace, seen: &[Vec<PgRow>]) -> Result<()> {
 /// Sorts the results and notes what could not be searched.
 fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
     if !tx.capabilities().operations_readable && tx.capabilities().operator_schema {
-        let told = "our own operations are not shown: this role may not read them";
-        trace.not_searched.push(told.to_owned());
+        let note = "our own operations are not shown: this role may not read them";
+        trace.not_searched.push(note.to_owned());
     }
     trace.receptors.sort_by_key(|run| (run.started_at.is_none(), run.started_at));
     trace.runs.sort_by_key(|run| run.run_id);
@@ -110,14 +110,14 @@ pub(super) async fn of_messages(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, i
         .bind(ids)
         .bind(dead)
         .bind(tx.capabilities().service.clone());
-    tx.rows(DOING, find).await?.into_iter().for_each(|sighting| add(trace, sighting));
+    tx.rows(DOING, find).await?.into_iter().for_each(|row| add(trace, row));
     // Two searches may find the same operation.
     trace.operations.sort_by_key(|item| (item.started_at, item.operation_id, item.ordinal));
     trace.operations.dedup_by_key(|item| (item.operation_id, item.ordinal));
     Ok(())
 }
 
-fn add(trace: &mut MessageTrace, row: Sighting) {
+fn add(trace: &mut MessageTrace, row: TraceRow) {
     if row.source == "unsearched" {
         let table = row.name.unwrap_or_default();
         trace.not_searched.push(format!("{table} was not searched: it is large and has no index by message"));
