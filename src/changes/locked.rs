@@ -15,7 +15,7 @@ const LOCKED: &str = "locked";
 pub enum OnLocked {
     /// Wait for the lock if there is a single item, and refuse otherwise. Used for a few named ids.
     Wait,
-    /// Refuse the item, because the lock has lasted too long.
+    /// Refuse the item. Used when the lock has lasted too long, or for a selection that was confirmed at a prompt.
     Refuse,
     /// Leave the item and its followers pending for a later chunk.
     Defer,

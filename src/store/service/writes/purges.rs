@@ -31,8 +31,8 @@ pub struct Purged {
     pub fields: Vec<String>,
 }
 
-/// Deletes the recovered or given-up dead letters among `ids`, and returns their ids. Their before-images must already
-/// be recorded.
+/// Deletes the recovered or given-up dead letters among `ids`, except those whose envelope or metadata is JSON null.
+/// Returns the deleted ids. Their before-images must already be recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let look = statement(sql!("service/writes/dead_letters/purgeable.sql")).bind(ids.to_vec());
     let finished: Vec<Uuid> = tx.ids("look which dead letters are finished", look).await?;
