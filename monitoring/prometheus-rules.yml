@@ -1,5 +1,5 @@
-# Alerts for what `whizbang metrics` gives. The limits are those of `whizbang check`; change them here to what is usual for you.
-# The summary says how much it is, the description is the command to run.
+# Alerts on the output of `whizbang metrics`. The limits are those of `whizbang check`; adjust them to your service.
+# An alert's summary gives the size of the problem, and its description is the command to run.
 groups:
   - name: whizbang
     rules:
@@ -30,7 +30,7 @@ groups:
           summary: 'Dead letters of {{ $labels.service }} on {{ $labels.database }} that wait for a decision: {{ printf "%.0f" $value }}'
           description: whizbang dlq groups --status undecided --schema {{ $labels.service }}
 
-      # The service takes in more than it gets done.
+      # Work arrives faster than the service finishes it.
       - alert: WhizbangBacklogGrows
         expr: |
           sum without (table, state) (whizbang_work_rows{state=~"waiting|leased|retrying"})
@@ -69,7 +69,7 @@ groups:
           summary: 'Instances of {{ $labels.service }} on {{ $labels.database }} that are alive: {{ printf "%.0f" $value }}'
           description: whizbang overview --schema {{ $labels.service }}
 
-      # What else `whizbang check` finds critical: the record of changes, invariants, what was parked for too long.
+      # Other critical results of `whizbang check`: the record of changes, invariants, and rows parked for too long.
       - alert: WhizbangCheckCritical
         expr: |
           whizbang_check_state{check!~"dead-letters|oldest|blocked-streams|compensation-failed|instances"} == 2
@@ -80,7 +80,7 @@ groups:
           summary: 'The check {{ $labels.check }} of {{ $labels.service }} on {{ $labels.database }} is critical'
           description: whizbang check {{ $labels.check }} --schema {{ $labels.service }}
 
-      # A run that fails leaves the file as it was. Nothing of the above is known then.
+      # A failed run leaves the metrics file unchanged, so the alerts above would rely on old data.
       - alert: WhizbangMetricsOld
         expr: time() - last_over_time(whizbang_collected_timestamp_seconds[1d]) > 900
         labels:

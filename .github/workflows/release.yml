@@ -1,4 +1,4 @@
-# A tag such as v0.1.0 builds the packages of that version, tries each where it was built, and publishes them.
+# A tag such as v0.1.0 builds the packages, tests each on the system that built it, and publishes them.
 name: release
 
 on:
@@ -11,7 +11,7 @@ jobs:
   build:
     strategy:
       matrix:
-        # The oldest Ubuntu, so that the program runs on systems with an older C library, too.
+        # Build on the oldest Ubuntu, so that the program also runs with an older C library.
         runner: [ubuntu-22.04, ubuntu-22.04-arm, macos-15, macos-15-intel]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 60

@@ -1,10 +1,10 @@
-# Looks every five minutes whether a service needs somebody. The job fails on WARNING and CRITICAL (exit codes 1 and 2) and where
-# it cannot know (3); its log says what is wrong and which command helps. Let your monitoring tell of failed jobs.
+# Checks every five minutes whether a service needs attention. The job fails on WARNING, CRITICAL and UNKNOWN (exit
+# codes 1, 2 and 3). Its log says what is wrong and which command helps. Set your monitoring to alert on failed jobs.
 #
 #   kubectl create secret generic whizbang --from-literal=url='postgresql://oncall:PASSWORD@db.example/orders?sslmode=verify-full'
 #   kubectl apply -f cronjob.yaml
 #
-# For a runbook instead, mount its file from a ConfigMap, and give it: args: [runbook, /etc/whizbang/transient.toml]
+# To run a runbook instead, mount its file from a ConfigMap and set args: [runbook, /etc/whizbang/transient.toml]
 apiVersion: batch/v1
 kind: CronJob
 metadata:
