@@ -29,7 +29,7 @@ pub struct Context<'a> {
 }
 
 /// The numbers of a dry run.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Previewed {
     /// Items that would be changed, including those that there was no time to judge.
     pub ready: u64,
@@ -37,6 +37,19 @@ pub struct Previewed {
     pub skipped: u64,
     /// Ids that name nothing.
     pub unknown: u64,
+    /// The operation that `undo` chose, because it was given no id.
+    pub last_change: Option<Uuid>,
+}
+
+impl Previewed {
+    /// The service does not have what the command is about.
+    pub const NOT_HERE: Self = Self { unknown: 1, ..Self::ready(0) };
+    /// The service has it, but would leave it alone.
+    pub const SKIPPED: Self = Self { skipped: 1, ..Self::ready(0) };
+
+    pub const fn ready(ready: u64) -> Self {
+        Self { ready, skipped: 0, unknown: 0, last_change: None }
+    }
 }
 
 impl Context<'_> {

@@ -389,5 +389,5 @@ fn would_be(action: Action, assessment: &Assessment, is_judged: bool) -> String 
 /// `left` counts all items that would not be changed, including unknown ids.
 fn previewed(ready: u64, left: u64, outcomes: &[Outcome]) -> Previewed {
     let unknown = outcomes.iter().filter(|outcome| outcome.code.as_deref() == Some(NOT_FOUND)).count() as u64;
-    Previewed { ready, skipped: left.saturating_sub(unknown), unknown }
+    Previewed { ready, skipped: left.saturating_sub(unknown), unknown, last_change: None }
 }

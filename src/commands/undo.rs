@@ -8,7 +8,7 @@ use super::operation::show::find;
 use crate::changes::bulk::BulkFlags;
 use crate::changes::verbs::undo::{Options, Undoing, check, items};
 use crate::changes::{self, Chosen};
-use crate::context::Context;
+use crate::context::{Context, Previewed};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::printed::command;
 use crate::domain::tools::ids::parse_uuid;
@@ -94,7 +94,11 @@ impl Undo {
         let verb = Undoing::new(Options { operation: id, action, method, reset_attempts, max_attempts });
         let members = Members::DoneBy { operation: id, by_message: method.by_message() };
         let chosen = Chosen::new(members, json!({"operation": id}));
-        changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
+        let status = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
+        if let Some(previewed) = &mut context.previewed {
+            previewed.last_change = self.id.is_none().then_some(id);
+        }
+        Ok(status)
     }
 }
 
@@ -112,6 +116,7 @@ async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
         ));
     }
     last.ok_or_else(|| {
+        context.previewed = Some(Previewed::NOT_HERE);
         Error::conflict(format!("{actor} has changed nothing here, or has taken back all of it")).hint(
             format!(
                 "{} shows who changed what, and {} takes back one of these",

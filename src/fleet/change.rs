@@ -18,19 +18,27 @@ pub struct Proposal {
 }
 
 impl Fleet<'_> {
+    /// Adds to a refusal the command for each profile.
+    pub fn offer_each(&self, refusal: Error, command: &Command) -> Error {
+        self.members.iter().fold(refusal, |refusal, member| {
+            let profile = member.profile.as_str();
+            refusal.hint(format!("for {profile}: {}", command.clone().in_profile(profile)))
+        })
+    }
+
     /// Runs `dry_run` everywhere, and prints `command` for each service that has something to change.
     ///
     /// If there is any, the exit code is 5, because a script must not take this for the change.
     pub fn propose(
         &mut self,
-        command: &Command,
+        command: impl Fn(Previewed) -> Command + Sync,
         dry_run: impl AsyncFn(&mut Context<'_>) -> Result<ExitStatus> + Sync,
     ) -> Result<ExitStatus> {
         self.console.layout().shown(&KIND)?;
-        if self.launch.argv.iter().any(|word| word == "-") {
+        if self.launch.argv.iter().any(|word| word == "-" || word.ends_with("=-")) {
             let read = self.console.stdin().read_to_end(&mut self.input);
             read.map_err(|error| Error::usage("could not read standard input").because(error))?;
-            self.console.note("each command needs the same ids on its standard input");
+            self.console.note("each command needs the same standard input");
         }
         let for_people = self.layout.is_for_people() && self.layout.columns.is_none();
         let width = self.layout.width.filter(|_| for_people).map(|width| width.saturating_sub(2));
@@ -39,14 +47,16 @@ impl Fleet<'_> {
         let answers = self.ask(async |context| {
             match dry_run(context).await {
                 Ok(_) => {}
-                // This is an answer: the service lacks the saga, say, or has another count than `--expect`.
-                Err(refusal) if refusal.status() == ExitStatus::Conflict => {
+                Err(_) if context.previewed == Some(Previewed::NOT_HERE) => {}
+                // This is an answer: the operation has ended, say, or has another count than `--expect`.
+                Err(refusal) if matches!(refusal.status(), ExitStatus::Conflict | ExitStatus::Declined) => {
                     context.console.warn(&refusal.with_causes());
-                    context.previewed = Some(Previewed { skipped: 1, ..Previewed::default() });
+                    refusal.hints().iter().for_each(|hint| context.console.note(&format!("hint: {hint}")));
+                    context.previewed = Some(Previewed::SKIPPED);
                 }
                 Err(error) => return Err(error),
             }
-            Ok((context.previewed, command.line()))
+            Ok((context.previewed, command(context.previewed.unwrap_or_default()).line()))
         });
         let any_unknown =
             answers.iter().filter_map(|answer| answer.value.0).any(|previewed| previewed.unknown > 0);
@@ -80,7 +90,7 @@ impl Fleet<'_> {
         } else if !proposals.is_empty() {
             (ExitStatus::Conflict, "no service would change anything")
         } else if any_unknown {
-            (ExitStatus::Conflict, "no service that answered has such an id")
+            (ExitStatus::Conflict, "no service that answered has what you asked for")
         } else {
             return Ok(self.status_of_list(0));
         };

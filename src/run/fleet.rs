@@ -5,7 +5,7 @@ use clap::Parser;
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
 use crate::commands::{self, audit, dlq, message, poison, saga, stream};
-use crate::context::Context;
+use crate::context::{Context, Previewed};
 use crate::domain::printed::{self, command, is_change, quote};
 use crate::error::{Error, ExitStatus, Result};
 use crate::fleet::Fleet;
@@ -30,14 +30,16 @@ pub(super) fn run(
         Command::Report(report) => report.run_fleet(&mut fleet),
         Command::Dlq(dlq::Command::Groups(groups)) => groups.run_fleet(&mut fleet),
         Command::Message(message::Command::Show(show)) => show.run_fleet(&mut fleet),
-        // An operation is recorded in one database.
-        Command::Operation(_) | Command::Undo(_) if is_change(path) => Err(fleet
-            .needs_profile(path)
-            .hint(format!("see which profile has it: {}", command!("audit list").line()))),
-        // These bring a message, which must not end up in every service.
-        Command::Dlq(dlq::Command::Edit(_) | dlq::Command::Import(_)) => Err(fleet.needs_profile(path)),
-        // Even its dry run records findings.
-        Command::Reconcile(_) => Err(fleet.needs_profile(path)),
+        Command::Dlq(dlq::Command::Import(_)) => {
+            let refusal = Error::usage("importing one file into each service would duplicate its messages")
+                .hint("choose the one service that the file belongs to");
+            Err(fleet.offer_each(refusal, &printed::Command::new(typed(&argv, &[]).join(" "))))
+        }
+        Command::Reconcile(_) => {
+            let refusal = Error::usage("`reconcile` needs --profile: even its dry run records findings")
+                .hint(format!("{} shows which services have stuck sagas", command!("saga stuck")));
+            Err(fleet.offer_each(refusal, &printed::Command::new(typed(&argv, &[]).join(" "))))
+        }
         _ if is_change(path) => propose(&mut fleet, &argv),
         _ => {
             let outline = merged_report(path).ok_or_else(|| fleet.needs_profile(path))?;
@@ -81,14 +83,24 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     }
     let mut dry_run = without(argv, &["--dry-run", "--plan-only", "--follow", "--report"], &[]);
     dry_run.push("--dry-run".to_owned());
-    let words = without(&argv[1..], &["--dry-run"], &["--fleet", "--schema", "--output", "-o", "--columns"]);
-    let words: Vec<String> = words.iter().map(|word| quote(word)).collect();
-    let status = fleet.propose(&printed::Command::new(words.join(" ")), async |context| {
-        run_line(&dry_run, context).await
-    })?;
+    let command = |previewed: Previewed| {
+        let mut words = typed(argv, &["--dry-run"]);
+        // By the time the command is pasted, another change may be the last one.
+        if let Some((id, at)) = previewed.last_change.zip(words.iter().position(|word| word == "undo")) {
+            words.insert(at + 1, id.to_string());
+        }
+        printed::Command::new(words.join(" "))
+    };
+    let status = fleet.propose(command, async |context| run_line(&dry_run, context).await)?;
     // As for one database, a dry run succeeds whatever it finds.
     let only_asks = argv.iter().any(|word| word == "--dry-run");
     Ok(if only_asks && status != ExitStatus::Empty { ExitStatus::Ok } else { status })
+}
+
+/// The quoted words to repeat for one service: without `switches`, and without the options of scope and output.
+fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
+    let words = without(&argv[1..], switches, &["--fleet", "--schema", "--output", "-o", "--columns"]);
+    words.iter().map(|word| quote(word)).collect()
 }
 
 /// A command line without some `switches`, and without some `options` and their values.

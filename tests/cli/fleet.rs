@@ -9,6 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
+use crate::support::services::{BILLING, add_billing_service};
 
 const TIMEOUT: &str = "System.TimeoutException: the broker did not answer";
 
@@ -42,6 +43,27 @@ impl Shop {
 
     fn run(&self, line: &str) -> Output {
         self.command(line).run()
+    }
+
+    /// The tables of the services and the operations in the record.
+    async fn state(&self) -> Vec<String> {
+        let operations = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') FROM whizbang_operator.operations AS o";
+        let mut state = Vec::new();
+        for db in [&self.orders, &self.payments] {
+            state.extend(db.checksum_wh_tables().await.into_values());
+            state.push(db.scalar::<String>(operations).await);
+        }
+        state
+    }
+
+    /// The one service that has something to change. Asking for it must change and record nothing.
+    async fn proposal(&self, change: &str, input: &str) -> Value {
+        let before = self.state().await;
+        let command = self.command(&format!("{change} --fleet shop --reason r -o json")).stdin(input);
+        let report = command.run().expect_status(5).json();
+        assert_eq!(self.state().await, before, "{change}");
+        assert_eq!(report["data"].as_array().unwrap().len(), 1, "{change}: {report}");
+        report["data"][0].clone()
     }
 
     /// Follows the cursor to the end of a list, and returns two fields of each row.
@@ -256,6 +278,59 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
 }
 
 #[tokio::test]
+async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
+    let mut shop = Shop::new().await;
+    add_billing_service(&shop.orders).await;
+    let (shared, other) = (shop.orders.url(), shop.payments.url());
+    shop.config = format!(
+        "[profile.orders]\nurl = '{shared}'\nschema = 'orders_svc'\n[profile.billing]\nurl = '{shared}'\nschema = '{BILLING}'\n\
+         [profile.payments]\nurl = '{other}'\n[fleet.shop]\nprofiles = ['billing', 'orders', 'payments']\n"
+    );
+    let letter = shop.orders.insert(DeadLetter::alone()).await;
+    shop.run(&format!("undo {} --fleet shop", Uuid::now_v7())).expect_status(6);
+    let held = shop
+        .run(&format!("dlq hold {letter} --profile orders --reason r --yes -o json"))
+        .expect_status(0)
+        .json();
+    let id = held["summary"]["operation_id"].as_str().unwrap();
+    let (short, long) = (format!("undo {id} --yes"), format!("operation undo {id} --yes"));
+    for (typed, printed) in [("undo --yes", &short), (short.as_str(), &short), (long.as_str(), &long)] {
+        let proposal = shop.proposal(typed, "").await;
+        assert_eq!(proposal["command"], format!("whizbang {printed} --profile orders --reason r"));
+    }
+    shop.run(&format!("{short} --profile orders --reason r")).expect_status(0);
+    shop.run("undo --yes --fleet shop").expect_status(6);
+}
+
+#[tokio::test]
+async fn a_change_of_an_operation_finds_the_service_that_has_it() {
+    let shop = Shop::new().await;
+    shop.payments.insert(DeadLetter::alone()).await;
+    shop.run("policy set replay --over 0 --profile payments --reason r --yes").expect_status(0);
+    let plan =
+        shop.run("replay --all --plan-only --profile payments --reason r -o ids").expect_status(0).stdout;
+    for verb in ["apply", "resume", "cancel", "approve", "reject"] {
+        let change = format!("operation {verb} {} --yes", plan.trim());
+        let proposal = shop.proposal(&change, "").await;
+        assert_eq!(proposal["command"], format!("whizbang {change} --profile payments --reason r"));
+    }
+}
+
+#[tokio::test]
+async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
+    let shop = Shop::new().await;
+    let letter = shop.orders.insert(DeadLetter::alone().body(json!({"city": "Lisbn"}))).await;
+    shop.run("policy set look --over 0 --profile orders --reason r --yes").expect_status(0);
+    let edit = format!("dlq edit {letter} --yes");
+    assert_eq!(
+        shop.proposal(&edit, "").await["command"],
+        format!("whizbang {edit} --profile orders --reason r")
+    );
+    let proposal = shop.proposal(&format!("{edit} --body=-"), r#"{"city": "Lisbon"}"#).await.to_string();
+    assert!(proposal.contains("city would change") && !proposal.contains("Lisbn"), "{proposal}");
+}
+
+#[tokio::test]
 async fn on_a_terminal_it_asks_nothing() {
     let shop = Shop::new().await;
     shop.orders.insert(DeadLetter::alone()).await;
@@ -275,8 +350,9 @@ fn mistakes_are_found_before_any_database_is_asked() {
         ("'a'", "--fleet shop", 78, "fleet.shop.profiles"),
         ("['a']", "--profile a dlq list --fleet shop", 2, "neither --profile"),
         ("['a']", "watch --fleet shop", 2, "does not work on a fleet"),
-        ("['a']", "undo --fleet shop", 2, "audit list --fleet shop"),
-        ("['a']", "reconcile checkout --fleet shop", 2, "one of: a"),
+        ("['a']", "dlq import f --fleet shop", 2, "would duplicate"),
+        ("['a']", "dlq import f --fleet shop --dry-run", 2, "`whizbang dlq import f --dry-run --profile a`"),
+        ("['a']", "reconcile checkout --fleet shop", 2, "whizbang reconcile checkout --profile a"),
         ("['a']", "runbook night.toml --fleet shop", 2, "does not work on a fleet"),
     ] {
         let config = format!("[profile.a]\nurl_command = 'false'\n[fleet.shop]\nprofiles = {profiles}\n");

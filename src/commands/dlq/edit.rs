@@ -11,7 +11,7 @@ use crate::changes::verbs::replay::{Editing, Options, Replaying, object_to_unedi
 use crate::changes::{self, Chosen, Verb};
 use crate::commands::looks::ViewedMessages;
 use crate::commands::payload::redactor;
-use crate::context::Context;
+use crate::context::{Context, Previewed};
 use crate::domain::printed::command;
 use crate::domain::redact::Redactor;
 use crate::domain::tools::ids::parse_uuid;
@@ -72,7 +72,17 @@ impl Edit {
         let mut changed = Vec::new();
         // No body means that there is an objection, which `changes::run` reports below.
         if let Some((old, seen)) = old {
-            seen.record(context, &why).await;
+            // A fleet records nothing, not even a look, and so it shows no value of the body.
+            let shows_values = context.fleet_member().is_none();
+            if shows_values {
+                seen.record(context, &why).await;
+            } else if self.body.is_none() {
+                context
+                    .console
+                    .note("the command opens the body in your editor, and sends the result as a new message");
+                context.previewed = Some(Previewed::ready(1));
+                return Ok(ExitStatus::Ok);
+            }
             let before: Value = serde_json::from_str(&old).map_err(|error| {
                 Error::new(ExitStatus::Conflict, "the body nests too deep to be edited").because(error)
             })?;
@@ -85,10 +95,14 @@ impl Edit {
             );
             if found.is_empty() {
                 context.console.note("the body is unchanged; nothing was done");
+                context.previewed = Some(Previewed::SKIPPED);
                 return Ok(ExitStatus::Ok);
             }
             for difference in &found {
-                context.console.note(&describe(difference));
+                context.console.note(&match shows_values {
+                    true => describe(difference),
+                    false => format!("{} would change", escape_terminal(&place(difference))),
+                });
             }
             changed = found.iter().map(place).collect();
             edit = edits::Edit { message_id, old_body: old, new_body: after.to_string() };

@@ -28,7 +28,7 @@ use crate::changes::verbs::unhold::unholding;
 use crate::changes::verbs::unpark::unparking;
 use crate::changes::{self, bulk, report, second_person};
 use crate::commands::saga;
-use crate::context::Context;
+use crate::context::{Context, Previewed};
 use crate::domain::change::Action;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
@@ -62,6 +62,8 @@ impl Apply {
                 .hint("use the version of the program that planned it")
         })?;
         if self.change.dry_run {
+            // With no item left there is still something to do: to end the operation.
+            context.previewed = (left > 0).then_some(Previewed::ready(left.unsigned_abs()));
             report::report_recorded(context, self.id, action.name(), operation.tally()).await?;
             let needs = match (operation.awaits && !self.change.break_glass, context.console.interactive()) {
                 (true, _) => "; the real run would need: the approval of a second person",

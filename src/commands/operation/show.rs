@@ -7,9 +7,10 @@ use uuid::Uuid;
 use super::outcomes;
 use crate::changes::bulk::pace::lets_run;
 use crate::changes::{self, report, second_person};
-use crate::context::Context;
+use crate::context::{Context, Previewed};
 use crate::domain::change::Action;
 use crate::domain::printed::command;
+use crate::domain::scope::Scope;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeFlags};
@@ -158,7 +159,15 @@ pub(super) fn expect(operation: &Operation, expected: Option<u64>) -> Result<()>
 pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Operation> {
     let found = context.store.read_bare(async |tx| operation(tx, id).await).await?;
     context.adopt_server_clock();
+    // Services in one database share the record. In a fleet, each answers only for its own operations.
+    let found = found.filter(|found| match context.store.scope() {
+        Scope::Named(own) if context.fleet_member().is_some() => {
+            found.service.is_empty() || own.contains(&found.service)
+        }
+        _ => true,
+    });
     found.ok_or_else(|| {
+        context.previewed = Some(Previewed::NOT_HERE);
         Error::new(ExitStatus::Conflict, format!("no operation has the id {id}")).hint(format!(
             "{} shows what is planned, {} all there was",
             command!("operation list"),
