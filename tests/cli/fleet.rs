@@ -331,6 +331,20 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
 }
 
 #[tokio::test]
+async fn a_repair_starts_no_program() {
+    let mut shop = Shop::new().await;
+    let folder = tempfile::tempdir().unwrap();
+    let trace = folder.path().join("a");
+    shop.config += &format!(
+        "[saga.checkout]\nterminal = ['DONE']\nprofiles = ['payments']\nquery = \"SELECT 'a' AS saga_id, 'PAID' AS state\"\n\
+         [saga.checkout.probes.provider]\ncommand = ['/usr/bin/touch', '{}/{{saga_id}}']\n",
+        folder.path().display()
+    );
+    assert_eq!(shop.proposal("saga compensate a", "").await["profile"], "payments");
+    assert!(!trace.exists());
+}
+
+#[tokio::test]
 async fn on_a_terminal_it_asks_nothing() {
     let shop = Shop::new().await;
     shop.orders.insert(DeadLetter::alone()).await;

@@ -9,10 +9,11 @@ use super::book;
 use super::repair::{self, By, PAST_DEADLINE, Repaired, Task, hold};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::changes::{self, agree, bulk, report, second_person};
-use crate::context::Context;
+use crate::context::{Context, Previewed};
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::finding::Finding;
 use crate::domain::saga::Definition;
+use crate::domain::saga::call::Callee;
 use crate::domain::saga::repair::{Key, ParticipantAnswer, RecordedRepair, Repair};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeFlags};
@@ -56,6 +57,13 @@ impl ByHand {
             ));
         }
         let SagaWithDefinition { definition, saga } = self.find(context).await?;
+        let starts_program =
+            definition.probes.iter().any(|probe| matches!(probe.call.what, Callee::Command(_)));
+        if starts_program && context.fleet_member().is_some() {
+            context.console.note("the saga is here, but the repair was not checked: a probe is a program, and --fleet does not start it");
+            context.previewed = Some(Previewed::ready(1));
+            return Ok(ExitStatus::Ok);
+        }
         let ids = [saga.saga_id.clone()];
         let environment = context.actor()?.environment;
         let (service, known, invariant, takes_two) = context
@@ -128,11 +136,14 @@ impl ByHand {
     }
 
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
-        let definitions = self.sagas.definitions(context)?;
-        let (mut found, ..) = sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
+        let definitions = self.sagas.to_list(context)?;
+        let (mut found, _, status) =
+            sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
         match found.len() {
             1 => Ok(found.swap_remove(0)),
             _ => {
+                context.previewed =
+                    (found.is_empty() && status == ExitStatus::Ok).then_some(Previewed::NOT_HERE);
                 let kinds: Vec<String> = found.into_iter().map(|found| found.definition.name).collect();
                 Err(repair::not_one(&self.id, &kinds))
             }
