@@ -142,18 +142,25 @@ pub struct Command {
     words: String,
     service: Option<String>,
     profile: Option<String>,
+    whole_fleet: bool,
 }
 
 impl Command {
     /// `words` excludes the program name, the connection flags and the reason placeholder.
     pub fn new(words: impl Into<String>) -> Self {
-        Self { words: words.into(), service: None, profile: None }
+        Self { words: words.into(), service: None, profile: None, whole_fleet: false }
     }
 
     /// Narrows a command about a fleet to one of its profiles.
     #[must_use]
     pub fn in_profile<'p>(self, profile: impl Into<Option<&'p str>>) -> Self {
         Self { profile: profile.into().map(str::to_owned), ..self }
+    }
+
+    /// Keeps a command about the whole fleet, if there is one, although one of its databases prints it.
+    #[must_use]
+    pub fn in_whole_fleet(self) -> Self {
+        Self { whole_fleet: true, ..self }
     }
 
     /// Names the command's service, for reads that cover several.
@@ -169,6 +176,9 @@ impl Command {
         let (before, given) = words.find(" --reason ").map_or((words, ""), |at| words.split_at(at));
         let alone = words.split(' ').next().is_some_and(|first| WITHOUT_DATABASE.contains(&first));
         let mut connection = if alone { Connection::default() } else { CONNECTION.with_borrow(Clone::clone) };
+        if self.whole_fleet && connection.fleet.is_some() {
+            connection.profile = None;
+        }
         connection.profile = self.profile.clone().or(connection.profile);
         let connection = connection.flags(self.service.as_deref());
         let lacks_reason =

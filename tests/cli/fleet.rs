@@ -101,6 +101,8 @@ async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place()
     let table = shop.run("dlq list --fleet shop --limit 1").expect_status(0);
     assert!(table.stdout.starts_with("PROFILE"), "{table:?}");
     assert!(table.stderr.contains(&format!("dlq show {} --profile payments", id(5))), "{table:?}");
+    assert!(table.stderr.contains("dlq groups --fleet shop"), "{table:?}");
+    assert!(shop.run("dlq list --profile orders").stderr.contains("dlq groups --profile orders"));
     assert_eq!(table.stderr.matches("more follow").count(), 1, "{table:?}");
     let csv = shop.run("dlq list --fleet shop --limit 1 -o csv --columns dead_letter_id,profile");
     assert_eq!(csv.stdout, format!("dead_letter_id,profile\r\n{},payments\r\n", id(5)));

@@ -159,7 +159,7 @@ impl listing::List for DeadLetters {
         let Some(ListedLetter { letter, .. }) = first.as_read() else { return Vec::new() };
         vec![
             ("see the first in full", command!("dlq show {}", letter.dead_letter_id).of(service)),
-            ("group by error", command!("dlq groups{}", self.typed)),
+            ("group by error", command!("dlq groups{}", self.typed).in_whole_fleet()),
         ]
     }
 
