@@ -71,6 +71,8 @@ pub struct Step {
     pub service: String,
     pub stage: Stage,
     pub message_id: Uuid,
+    /// Whether this is the message that was asked for, rather than one with its correlation.
+    pub is_asked: bool,
     pub message_type: Option<String>,
     pub dead_letter_id: Option<Uuid>,
     pub detail: Option<String>,
@@ -96,14 +98,16 @@ pub fn is_failing(row: &WorkRow) -> bool {
 }
 
 /// The steps of the messages, oldest first. Each service comes with the name of its profile.
-pub fn steps(services: &[(String, Evidence)], messages: &[Uuid]) -> Vec<Step> {
+pub fn steps(services: &[(String, Evidence)], messages: &[Uuid], asked: Uuid) -> Vec<Step> {
     let mut steps = Vec::new();
     let mut shared = BTreeSet::new();
     let types: BTreeMap<Uuid, &str> = services.iter().flat_map(|(_, rows)| rows.types()).collect();
     for &id in messages {
         let message_type = types.get(&id).copied();
-        let visits: Vec<Visit<'_>> =
-            services.iter().map(|(profile, rows)| Visit { profile, rows, id, message_type }).collect();
+        let visits: Vec<Visit<'_>> = services
+            .iter()
+            .map(|(profile, rows)| Visit { profile, rows, id, is_asked: id == asked, message_type })
+            .collect();
         let only_one_sender = visits.iter().filter(|visit| visit.may_have_sent()).count() == 1;
         for (at, visit) in visits.iter().enumerate() {
             let is_sender = only_one_sender && visit.may_have_sent();
@@ -138,6 +142,7 @@ struct Visit<'a> {
     profile: &'a str,
     rows: &'a Evidence,
     id: Uuid,
+    is_asked: bool,
     message_type: Option<&'a str>,
 }
 
@@ -148,6 +153,7 @@ impl Visit<'_> {
             service: self.rows.service.clone(),
             stage,
             message_id: self.id,
+            is_asked: self.is_asked,
             message_type: self.message_type.map(str::to_owned),
             dead_letter_id: None,
             detail: None,

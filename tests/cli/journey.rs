@@ -53,7 +53,11 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
     shop.b.insert(event().id(placed).at("-7m")).await;
     let body = json!({"h": [{"Correlation_ID": "order-7"}], "p": {"card": "hunter2"}});
     let dead = shop.b.insert(DeadLetter::outbox().id(asked).at("-5m").metadata(json!({})).body(body)).await;
-    for id in [placed, dead] {
+    for (id, message, count) in [(placed, placed, 3), (dead, asked, 2)] {
+        let table = shop.show(id, &[]).stdout;
+        let marked: Vec<&str> = table.lines().filter(|line| line.starts_with('*')).collect();
+        assert_eq!(marked.len(), count, "{table}");
+        assert!(marked.iter().all(|line| line.contains(&message.to_string())), "{table}");
         let journey = shop.journey(id);
         assert_eq!(steps(&journey), ["a made", "a published", "b received", "b made", "b died"]);
         assert_eq!(journey["data"][1]["time"], Value::Null);

@@ -102,8 +102,11 @@ impl Show {
         let trouble: Option<Trouble> = troubles.into_iter().min();
         let next = trouble.as_ref().map_or(start.command.as_str(), |trouble| trouble.command.as_str());
         let summary = summary(Some(message), correlation.as_ref(), &left_out, Some(next));
-        fleet.emit(&KIND, &steps(&services, &ids), summary)?;
+        fleet.emit(&KIND, &steps(&services, &ids, message), summary)?;
 
+        if fleet.console.layout().is_for_people() {
+            fleet.console.note(&format!("* marks the message that you asked for: {message}"));
+        }
         tell_search(fleet, correlation.as_ref(), &left_out);
         let label = match &trouble {
             Some(trouble) if trouble.only_waits => "see what waits",
@@ -274,6 +277,10 @@ pub static KIND: Kind<Step> = Kind {
     version: 1,
     doc: "One step of a message, or of one with the same correlation, in one service of a fleet",
     columns: &[
+        Column::new("asked", "marks the message that was asked for")
+            .drawn()
+            .whole()
+            .shows(|step| if step.is_asked { "*".into() } else { "".into() }),
         Column::new("time", "when, by the clock of that service; null where no row records it")
             .shows(|step| step.time.into()),
         Column::new("profile", "the profile of the database").shows(|step| step.profile.as_str().into()),
