@@ -347,6 +347,15 @@ async fn a_repair_starts_no_program() {
 }
 
 #[tokio::test]
+async fn each_verdict_of_a_report_names_its_profile() {
+    let shop = Shop::new().await;
+    let text = shop.run("report --within 1m --fleet shop").expect_status(0).stdout;
+    for profile in ["(orders): ", "(payments): "] {
+        assert!(text.lines().any(|line| line.contains(profile) && line.ends_with("left to do.")), "{text}");
+    }
+}
+
+#[tokio::test]
 async fn on_a_terminal_it_asks_nothing() {
     let shop = Shop::new().await;
     shop.orders.insert(DeadLetter::alone()).await;

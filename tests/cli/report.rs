@@ -8,6 +8,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::services::add_billing_service;
 
 const REPORT: [&str; 5] = ["report", "--since", "3h", "--within", "1m"];
 
@@ -94,3 +95,15 @@ async fn a_slow_part_is_left_out_and_names_the_flag(db: TestDatabase) {
     assert!(output.stderr.contains("the sagas of slow within 1s. `--within 60s`"), "{}", output.stderr);
 }
 on_eras!([era_e_plus EPlus] a_slow_part_is_left_out_and_names_the_flag);
+
+async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
+    add_billing_service(&db).await;
+    let sagas = "[saga.checkout]\nterminal = ['DONE']\nquery = \"SELECT *, 'PAID' AS state, 'EUR' AS currency \
+                 FROM (VALUES ('shared', 100), (current_schema()::text, 7)) AS s (saga_id, amount)\"\n";
+    let program = Whizbang::new(&db).config(sagas).args(REPORT).args(["--all-schemas", "-o", "json"]);
+    let report = program.run().json();
+    assert_eq!(report["data"][0]["money"][0]["amount"], "107", "{report}");
+    assert_eq!(report["data"][1]["money"][0]["amount"], "7", "{report}");
+    assert!(report["data"][1]["left_out"].to_string().contains("already have 1 of"), "{report}");
+}
+on_eras!([era_c C] a_saga_that_several_services_see_counts_once);

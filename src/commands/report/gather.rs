@@ -64,6 +64,7 @@ impl Report {
         let vitals = Vitals::fetch(&mut context.store, &options).await;
         let database = context.store.target().database.value.clone();
         let mut incidents = Vec::new();
+        let mut summed = money::Summed::new();
         for (found, read_at) in services {
             let mut reader =
                 Reader { store: &mut context.store, service: &found.service, window, gaps: Vec::new() };
@@ -72,7 +73,7 @@ impl Report {
                 .await;
             let (tenants, customers) = reader.affected().await.unzip();
             let mut sums = money::in_bodies(&mut reader, self.amount.as_ref(), self.currency.as_ref()).await;
-            sums.extend(money::in_sagas(&mut reader, &context.settings).await);
+            sums.extend(money::in_sagas(&mut reader, &context.settings, &mut summed).await);
             incidents.push(Incident {
                 service: found.service.clone(),
                 database: database.clone(),

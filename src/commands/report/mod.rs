@@ -95,7 +95,9 @@ impl Report {
             file.finish()?;
         }
         if short {
-            let texts: Vec<String> = incidents.iter().map(|one| summary::text(one, clock, width)).collect();
+            let several = incidents.len() + missing.len() > 1;
+            let texts: Vec<String> =
+                incidents.iter().map(|one| summary::text(one, clock, width, several)).collect();
             console.print(&texts.join("\n"))?;
         }
         let mut status = ExitStatus::Ok;

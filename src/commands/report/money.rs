@@ -1,5 +1,7 @@
 //! Reads how much money is affected: from the bodies of dead letters, and from the configured sagas.
 
+use std::collections::BTreeSet;
+
 use super::gather::Reader;
 use super::incident::{Part, Source, Sum};
 use crate::domain::saga::Definition;
@@ -61,7 +63,13 @@ pub(super) async fn in_bodies(
     sums.collect()
 }
 
-pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings) -> Vec<Sum> {
+/// Kind, id, start and amount of a saga. The id alone is not enough, because two services may both count from 1.
+type Identity = (String, String, Option<Instant>, Option<String>);
+
+/// The sagas in the sums of earlier services. A query that names its schema gives the same ones for every service.
+pub(super) type Summed = BTreeSet<Identity>;
+
+pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summed: &mut Summed) -> Vec<Sum> {
     let definitions = match settings.sagas.known("which sagas there are") {
         Ok(known) => known.value.clone(),
         Err(error) => {
@@ -77,8 +85,15 @@ pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings) -> Ve
         definition.timeout = definition.timeout.map(|own| own.min(reader.within()));
         let name = &definition.name;
         let what = format!("the sagas of {name}");
-        let found = reader.read(Part::Money, &what, async |tx| of_kind(tx, &definition, until).await).await;
-        let Some((found, unknown)) = found else { continue };
+        let found =
+            reader.read(Part::Money, &what, async |tx| of_kind(tx, &definition, until, summed).await).await;
+        let Some((found, unknown, repeated)) = found else { continue };
+        if repeated > 0 {
+            reader.left_out(
+                Part::Money,
+                format!("The sums of an earlier service already have {repeated} of {what}."),
+            );
+        }
         if !found.is_empty() && found.iter().all(|sum| sum.counted == 0) {
             reader.left_out(Part::Money, format!("The query of `[saga.{name}]` gives no `amount`."));
         }
@@ -93,21 +108,37 @@ pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings) -> Ve
     sums
 }
 
-/// Sums the sagas that began before `until` and have not ended, and counts those whose state is not known.
-async fn of_kind(tx: &mut ReadTx<'_>, definition: &Definition, until: Instant) -> Result<(Vec<Sum>, i64)> {
+/// Sums the sagas that began before `until` and have not ended.
+///
+/// Also counts those whose state is not known, and those that are `summed` already.
+async fn of_kind(
+    tx: &mut ReadTx<'_>,
+    definition: &Definition,
+    until: Instant,
+    summed: &mut Summed,
+) -> Result<(Vec<Sum>, i64, i64)> {
     let (now, mut open, mut stuck, mut unknown) = (tx.now(), Tally::default(), Tally::default(), 0_i64);
+    let (mut added, mut repeated) = (Summed::new(), 0_i64);
     sagas::each(tx, definition, |saga| {
         if saga.started_at.is_some_and(|began| began >= until) {
             return;
         }
         unknown += i64::from(definition.standing(&saga).terminal().is_none());
         let Some(judgement) = definition.judge(&saga, now) else { return };
+        let amount = saga.amount.map(|amount| amount.to_string());
+        let identity = (definition.name.clone(), saga.saga_id.clone(), saga.started_at, amount);
+        if summed.contains(&identity) {
+            repeated += 1;
+            return;
+        }
+        added.insert(identity);
         open.add(definition, &saga, now);
         if !judgement.reasons.is_empty() {
             stuck.add(definition, &saga, now);
         }
     })
     .await?;
+    summed.append(&mut added);
     let mut sums = Vec::new();
     for (source, tally) in [(Source::OpenSagas, open), (Source::StuckSagas, stuck)] {
         sums.extend(tally.at_risk.into_iter().map(|(currency, money)| Sum {
@@ -119,5 +150,5 @@ async fn of_kind(tx: &mut ReadTx<'_>, definition: &Definition, until: Instant) -
             unknown: money.unknown,
         }));
     }
-    Ok((sums, unknown))
+    Ok((sums, unknown, repeated))
 }

@@ -126,8 +126,8 @@ pub(super) fn amount(sum: &Sum) -> String {
     }
 }
 
-/// The summary for a terminal.
-pub(super) fn text(incident: &Incident, clock: Clock, width: usize) -> String {
+/// The summary for a terminal. Among `several`, the verdict says which service it is about.
+pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: bool) -> String {
     let mut lines = vec![format!("{}, {}", incident.name(), clock.window(&incident.window)), String::new()];
     let figures = figures(incident).map(|Figure { label, value, detail }| {
         (label, if detail.is_empty() { value } else { format!("{value} ({detail})") })
@@ -138,7 +138,8 @@ pub(super) fn text(incident: &Incident, clock: Clock, width: usize) -> String {
             lines.push(format!("  {:<21}{line}", std::mem::take(&mut label)));
         }
     }
-    lines.extend([String::new(), verdict(incident).1]);
+    let about = if several { format!("{}: ", incident.name()) } else { String::new() };
+    lines.extend([String::new(), format!("{about}{}", verdict(incident).1)]);
     for task in incident.needs.iter().flatten() {
         lines.extend([format!("  {}", task.text), format!("      {}", task.command)]);
     }
