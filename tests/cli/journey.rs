@@ -24,7 +24,8 @@ impl Shop {
         let config = format!(
             "[profile.a]\nurl = '{a}'\n[profile.b]\nurl = '{b}'\n[fleet.shop]\nprofiles = ['a', 'b']\n"
         );
-        let program = Whizbang::without_database().config(&config);
+        // Without `--thorough`, what the search finds depends on the speed of the machine.
+        let program = Whizbang::without_database().config(&config).args(["--thorough", "--timeout", "10m"]);
         program.args(["message", "show", &id.to_string(), "--fleet", "shop"]).args(args.iter().copied()).run()
     }
 
@@ -60,6 +61,7 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
         assert!(marked.iter().all(|line| line.contains(&message.to_string())), "{table}");
         let journey = shop.journey(id);
         assert_eq!(steps(&journey), ["a made", "a published", "b received", "b made", "b died"]);
+        assert_eq!(journey["summary"]["left_out"], json!([]));
         assert_eq!(journey["data"][1]["time"], Value::Null);
         assert_eq!(journey["summary"]["command"], format!("whizbang dlq show {dead} --profile b"));
         assert!(!journey.to_string().contains("hunter2"));

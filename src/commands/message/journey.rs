@@ -31,6 +31,9 @@ const SEARCHES: [(Place, &str, Duration); 2] = [
     (Place::Messages, "events, outbox and inbox", Duration::from_millis(350)),
 ];
 
+/// The time for a search with `--thorough`. In practice the `--timeout` of the database comes first.
+const THOROUGH: Duration = Duration::from_secs(86_400);
+
 /// The message that was asked for, as one service knows it.
 struct Start {
     message_id: Uuid,
@@ -165,6 +168,7 @@ async fn search(
 ) -> Result<Vec<(String, Related)>> {
     let mut found = Vec::new();
     for (place, name, limit) in SEARCHES {
+        let limit = if context.globals.output.thorough { THOROUGH } else { limit };
         // The time to connect does not count.
         let mut end: Option<Clock> = None;
         let searched = context
