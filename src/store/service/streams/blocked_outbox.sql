@@ -10,34 +10,25 @@
 -- $7 inclusive  $8 streams  $9 also rows leased without an expiry, or late to be grouped, which no index finds
 -- $10 only stalled lanes  $11 rows that wait to be grouped block, too (facts §6.16)
 WITH waiting AS MATERIALIZED (
-    SELECT row.*
+    -- Keeps the head of each stream, and every row that is in no line.
+    SELECT DISTINCT ON (row.stream_id, CASE WHEN NOT in_line THEN row.message_id END) row.*, in_line
     FROM (SELECT NULL::text AS coalesce_group) AS absent
     CROSS JOIN LATERAL (
         SELECT w.stream_id, w.message_id, w.created_at, coalesce_group IS NOT NULL AS grouped,
-               coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes' AS overdue,
+               $9 AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes' AS overdue,
                coalesce(w.scheduled_for > now(), false) AS later, coalesce(w.scheduled_for = 'infinity', false) AS parked
         FROM wh_outbox AS w
         WHERE (w.scheduled_for > now()
                OR ($9 AND (w.instance_id IS NOT NULL AND w.lease_expiry IS NULL OR coalesce_group IS NOT NULL)))
           AND w.processed_at IS NULL AND ($8::uuid[] IS NULL OR w.stream_id = ANY ($8))
     ) AS row
-), lane AS (
-    SELECT DISTINCT ON (w.stream_id)
-           w.stream_id, w.message_id, w.created_at AS since, w.later AS blocks,
+    CROSS JOIN LATERAL (SELECT row.stream_id IS NOT NULL AND (NOT row.grouped OR $11 AND row.later)) AS lane (in_line)
+    ORDER BY row.stream_id, CASE WHEN NOT in_line THEN row.message_id END, row.later DESC, row.created_at, row.message_id
+), found AS NOT MATERIALIZED (
+    SELECT w.stream_id, w.message_id, w.created_at AS since, w.in_line AND w.later AS blocks,
            NOT w.later OR w.parked AND NOT w.grouped AS stalled
     FROM waiting AS w
-    WHERE w.stream_id IS NOT NULL AND (NOT w.grouped OR $11 AND w.later)
-    ORDER BY w.stream_id, w.later DESC, w.created_at, w.message_id
-), alone AS (
-    SELECT w.message_id, w.created_at AS since
-    FROM waiting AS w
-    WHERE w.stream_id IS NULL AND NOT w.grouped AND (w.parked OR NOT w.later)
-), found AS (
-    SELECT lane.stream_id, lane.message_id, lane.since, lane.blocks, lane.stalled
-    FROM lane
-    UNION ALL
-    SELECT NULL, alone.message_id, alone.since, false, true
-    FROM alone
+    WHERE w.in_line OR NOT w.grouped AND (w.parked OR NOT w.later)
 ), page AS (
     SELECT found.stream_id, NULL::text AS perspective_name, found.message_id, found.since
     FROM found
