@@ -59,6 +59,9 @@ fn merged_report(path: &str) -> Option<Outline> {
         "dlq list" => dlq::list::KIND.outline(),
         "dlq due" => dlq::due::KIND.outline(),
         "dlq histogram" => dlq::histogram::KIND.outline(),
+        "dlq campaigns" => dlq::campaigns::KIND.outline(),
+        "finding list" => commands::finding::list::KIND.outline(),
+        "invariant list" => commands::invariant::list::KIND.outline(),
         "poison list" => poison::list::KIND.outline(),
         "poison histogram" => poison::histogram::KIND.outline(),
         "stream blocked" => stream::blocked::KIND.outline(),
@@ -99,7 +102,11 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
 
 /// The quoted words to repeat for one service: without `switches`, and without the options of scope and output.
 fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
-    let words = without(&argv[1..], switches, &["--fleet", "--schema", "--output", "-o", "--columns"]);
+    let mut words = without(&argv[1..], switches, &["--fleet", "--schema", "--output", "-o", "--columns"]);
+    // A printed command begins with its verb, so flags that were typed before it go to the end.
+    let is_actor = |at: usize| words[..at].last().is_some_and(|word| word == "--actor");
+    let verb = (0..words.len()).find(|&at| !is_actor(at) && is_change(&words[at..].join(" ")));
+    words.rotate_left(verb.unwrap_or(0));
     words.iter().map(|word| quote(word)).collect()
 }
 
@@ -122,6 +129,12 @@ fn without(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_repeated_command_begins_with_its_verb() {
+        let argv = ["whizbang", "--fleet", "a", "--actor", "undo", "dlq", "hold", "--all"].map(str::to_owned);
+        assert_eq!(typed(&argv, &[]), ["dlq", "hold", "--all", "--actor", "undo"]);
+    }
 
     #[test]
     fn an_option_is_removed_with_its_value_in_every_spelling() {

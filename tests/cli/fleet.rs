@@ -126,6 +126,7 @@ async fn every_look_names_the_database_that_fails_and_shows_the_others() {
         "poison list",
         "poison histogram",
         "backlog",
+        "invariant list",
         "operation list --ended",
         "audit list",
         "report --since 1h",
