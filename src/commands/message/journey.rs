@@ -110,7 +110,7 @@ impl Show {
         if fleet.console.layout().is_for_people() {
             fleet.console.note(&format!("* marks the message that you asked for: {message}"));
         }
-        tell_search(fleet, correlation.as_ref(), &left_out);
+        print_search_notes(fleet, correlation.as_ref(), &left_out);
         let label = match &trouble {
             Some(trouble) if trouble.only_waits => "see what waits",
             Some(_) => "see what failed",
@@ -229,7 +229,7 @@ fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
     dead.chain(work).min()
 }
 
-fn tell_search(fleet: &mut Fleet<'_>, correlation: Option<&Correlation>, left_out: &[String]) {
+fn print_search_notes(fleet: &mut Fleet<'_>, correlation: Option<&Correlation>, left_out: &[String]) {
     fleet.console.note(&match correlation {
         Some(correlation) => format!(
             "followed the {} {} among ids made at most a day before or after the message",

@@ -17,7 +17,7 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     };
     // This function is called inside other queries, whose descriptions would hide that the liveness check failed.
     let doing =
-        if [Some(database.message()), database.r#where()].iter().flatten().any(|told| told.contains(RULE)) {
+        if [Some(database.message()), database.r#where()].iter().flatten().any(|text| text.contains(RULE)) {
             "ask the service's function wh_instance_is_live which instances are alive"
         } else {
             doing

@@ -48,13 +48,13 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let age = oldest.and_then(|oldest| Some(tx.now().since(oldest)?.as_secs_f64().floor()));
     let mut message =
         format!("{}, {critical} of them critical", counted(open, "open finding", "open findings"));
-    let mut tell = |count: i64, one: &str, many: &str| {
+    let mut mention = |count: i64, one: &str, many: &str| {
         if count > 0 {
             message = format!("{message}; {}", counted(count, one, many));
         }
     };
-    tell(never, "invariant was never checked", "invariants were never checked");
-    tell(unknown, "could not be checked", "could not be checked");
+    mention(never, "invariant was never checked", "invariants were never checked");
+    mention(unknown, "could not be checked", "could not be checked");
     if let Some(oldest) = oldest {
         message = format!("{message}; checked {}", oldest.relative_to(tx.now()));
     }

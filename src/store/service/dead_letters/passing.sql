@@ -43,7 +43,7 @@ WITH passing AS NOT MATERIALIZED (
                     AND e.event_id = substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
               )) AS scope
               OFFSET 0
-          ) AS told
+          ) AS effective
           WHERE d.metadata #>> wanted.path IS DISTINCT FROM wanted.value
             AND d.envelope -> 'event_data' #>> wanted.path IS DISTINCT FROM wanted.value
             AND d.envelope -> 'metadata' #>> wanted.path IS DISTINCT FROM wanted.value
@@ -51,8 +51,8 @@ WITH passing AS NOT MATERIALIZED (
                 #>> wanted.path[2:] IS DISTINCT FROM wanted.value
             AND CASE wanted.path[1] WHEN 'metadata' THEN d.envelope -> 'metadata' END
                 #>> wanted.path[2:] IS DISTINCT FROM wanted.value
-            AND told.scope #>> wanted.path IS DISTINCT FROM wanted.value
-            AND CASE wanted.path[1] WHEN 'scope' THEN told.scope END #>> wanted.path[2:] IS DISTINCT FROM wanted.value
+            AND effective.scope #>> wanted.path IS DISTINCT FROM wanted.value
+            AND CASE wanted.path[1] WHEN 'scope' THEN effective.scope END #>> wanted.path[2:] IS DISTINCT FROM wanted.value
       ))
       AND ($14::text[] IS NULL OR d.source_table = ANY ($14))
       AND ($15::int[] IS NULL OR d.recovery_status = ANY ($15)

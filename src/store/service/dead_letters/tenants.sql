@@ -3,7 +3,7 @@
 -- Counts dead letters by tenant, or returns the tenant of each given one. The scope comes from the dead letter, the
 -- last current hop of its message, or a projection's event (facts §3.6). A message without a scope has no tenant.
 -- $18 ids to return individually (null: count all)
-SELECT CASE WHEN $18::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, told.scope ->> 't' AS tenant,
+SELECT CASE WHEN $18::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, effective.scope ->> 't' AS tenant,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM passing AS d
 CROSS JOIN LATERAL (
@@ -20,6 +20,6 @@ CROSS JOIN LATERAL (
         WHERE d.source_table = 'wh_perspective_events'
           AND e.event_id = substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
     )) AS scope
-) AS told
+) AS effective
 WHERE $18::uuid[] IS NULL OR d.dead_letter_id = ANY ($18)
 GROUP BY 1, 2

@@ -3,7 +3,7 @@
 -- belongs to a tenant, because two tenants may use the same customer id.
 -- $1 since  $2 until  $3 how many of each
 WITH pairs AS (
-    SELECT told.scope ->> 't' AS tenant, told.scope ->> 'c' AS customer, count(*) AS count,
+    SELECT effective.scope ->> 't' AS tenant, effective.scope ->> 'c' AS customer, count(*) AS count,
            count(*) FILTER (WHERE d.recovered_at IS NULL AND d.recovery_status <> 3) AS not_recovered
     FROM wh_dead_letters AS d
     CROSS JOIN LATERAL (
@@ -21,7 +21,7 @@ WITH pairs AS (
               AND e.event_id = substring(d.envelope ->> 'event_id' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid
         )) AS scope
         OFFSET 0
-    ) AS told
+    ) AS effective
     WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2
     GROUP BY 1, 2
 )

@@ -10,9 +10,9 @@
 WITH replayed AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_table, d.source_id, d.destination, d.message_type, d.perspective_name, d.envelope, item.placed_at,
            stream.id AS stream_id, compute_partition(stream.id) AS partition_number,
-           told.columns || coalesce(event.columns, '{}') || saved.columns || item.inferred || known.columns AS known,
+           stated.columns || coalesce(event.columns, '{}') || saved.columns || item.inferred || known.columns AS known,
            coalesce((image.before ->> 'status')::int, (item.inferred ->> 'status')::int, 0) & ~32768 AS status,
-           CASE WHEN $6 THEN coalesce(known.columns ->> 'priority', item.inferred ->> 'priority', saved.columns ->> 'priority', told.columns ->> 'priority')::int
+           CASE WHEN $6 THEN coalesce(known.columns ->> 'priority', item.inferred ->> 'priority', saved.columns ->> 'priority', stated.columns ->> 'priority')::int
                 ELSE 250 END AS priority
     FROM unnest($1::uuid[], $2::timestamptz[], $3::uuid[], $4::int[], $5::jsonb[])
         AS item (dead_letter_id, placed_at, operation_id, ordinal, inferred)
@@ -48,7 +48,7 @@ WITH replayed AS MATERIALIZED (
             'source_service_id', substring(d.envelope #>> '{event_data,sid}' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$'),
             'source_commit_sequence', coalesce(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$'), '0')::bigint
         ) ELSE '{}' END AS columns
-    ) AS told
+    ) AS stated
     CROSS JOIN LATERAL (
         -- Since October 2026 a dead letter keeps these (facts §1.9).
         SELECT CASE WHEN d.envelope ? 'is_event' THEN jsonb_strip_nulls(jsonb_build_object(
