@@ -170,7 +170,8 @@ impl Command {
                 | Self::Poison(_)
                 | Self::Stream(stream::Command::Blocked(_) | stream::Command::Show(_))
                 | Self::Dlq(
-                    dlq::Command::Groups(_)
+                    dlq::Command::List(_)
+                        | dlq::Command::Groups(_)
                         | dlq::Command::Histogram(_)
                         | dlq::Command::Due(_)
                         | dlq::Command::Campaigns(_)

@@ -9,7 +9,7 @@ use super::measure::{median, runs};
 
 const TARGET: Duration = Duration::from_secs(1);
 
-const COMMANDS: [&str; 16] = [
+const COMMANDS: [&str; 24] = [
     "overview",
     "watch --quick --samples 1 -o ndjson",
     "check",
@@ -18,14 +18,22 @@ const COMMANDS: [&str; 16] = [
     "dlq groups --status undecided",
     "dlq histogram",
     "dlq list",
+    "dlq list --type Unknown",
+    "dlq list --error-contains unknown",
+    "dlq list --where scope.t=unknown",
+    "dlq list --verdict page",
+    "dlq groups --where scope.t=unknown",
     "dlq due",
     "poison list",
+    "poison list --verdict page",
     "poison histogram",
     "stream blocked",
     "stream blocked --oldest",
     "backlog",
     "dlq campaigns",
     "doctor",
+    "find SO-77",
+    "report --since 3d",
 ];
 
 pub fn run() {
@@ -54,7 +62,8 @@ fn time(bench: &Bench, url: &str, line: &str) -> (Duration, bool) {
     let output = bench.whizbang(url).args(line.split(' ')).output().unwrap();
     let took = begun.elapsed();
     let notes = String::from_utf8_lossy(&output.stderr);
-    // Such a backlog is CRITICAL.
-    assert_eq!(output.status.code(), Some(if line == "check" { 2 } else { 0 }), "{line}: {notes}");
-    (took, notes.contains("--thorough"))
+    // Such a backlog is CRITICAL (2), and a report with gaps exits with 3.
+    let expected: &[i32] = if line == "check" { &[2] } else { &[0, 3] };
+    assert!(expected.contains(&output.status.code().unwrap()), "{line}: {notes}");
+    (took, notes.contains("--thorough") || notes.contains("--within"))
 }

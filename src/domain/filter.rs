@@ -78,6 +78,15 @@ impl MessageFilter {
         })
     }
 
+    /// Whether a condition looks into error texts or bodies, which takes far longer than comparing a column.
+    pub fn searches(&self) -> bool {
+        !(self.error_contains.is_empty() && self.error_matches.is_empty() && self.conditions.is_empty())
+    }
+
+    pub fn without_searches(&self) -> Self {
+        Self { error_contains: Vec::new(), error_matches: Vec::new(), conditions: Vec::new(), ..self.clone() }
+    }
+
     /// Says how local times were understood; nothing before they are resolved.
     pub fn local_times(&self) -> Vec<String> {
         [&self.older_than, &self.newer_than]
@@ -94,10 +103,8 @@ impl MessageFilter {
             && message_types.is_empty()
             && destinations.is_empty()
             && perspectives.is_empty()
-            && stream_ids.is_empty()
-            && self.error_contains.is_empty()
-            && self.error_matches.is_empty()
-            && self.conditions.is_empty())
+            && stream_ids.is_empty())
+            || self.searches()
             || self.counts_attempts()
             || self.older_than.is_some()
             || self.newer_than.is_some()

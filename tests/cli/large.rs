@@ -9,7 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-on_every_era!(a_report_says_once_what_it_left_out);
+on_every_era!(a_report_says_once_what_it_left_out, a_search_stops_at_the_end_of_its_part);
 
 const WARNING: &str = "left out to answer quickly";
 
@@ -54,6 +54,29 @@ async fn a_report_says_once_what_it_left_out(db: TestDatabase) {
             assert_eq!(notes.matches(WARNING).count(), warnings, "{line}{flags}: {notes}");
         }
     }
+}
+
+async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
+    fill(&db).await;
+    db.execute("UPDATE wh_dead_letters SET error_text = 'no broker'").await;
+    let list = |line: String| {
+        let output = run(&db, &format!("{line} -o ids")).expect_status(0);
+        (output.stdout.lines().map(str::to_owned).collect::<Vec<_>>(), output.stderr.contains(WARNING))
+    };
+    let signature = run(&db, "dlq list -o json").json()["data"][0]["signature"].as_str().unwrap().to_owned();
+    for (line, part) in [
+        ("dlq list --error-contains broker", 10),
+        (&format!("dlq list --signature {signature}"), 2),
+        (&format!("poison list --signature {signature}"), 20),
+    ] {
+        for end in ["newest", "oldest"] {
+            let (all, warned) = list(format!("{line} --sort {end}"));
+            assert_eq!((all.len(), warned), (24, false), "{line}");
+            assert_eq!(list(format!("{line} --sort {end} --quick")), (all[..part].to_vec(), true), "{line}");
+        }
+    }
+    assert!(!list("dlq list --error-contains broker --limit 3 --quick".to_owned()).1, "the page is complete");
+    assert!(run(&db, "dlq histogram --error-contains nothing").stderr.contains(WARNING));
 }
 
 #[tokio::test]

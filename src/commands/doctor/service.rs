@@ -13,6 +13,7 @@ use crate::error::Result;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::doctor::{self, Function, Indexes, OddRows, REQUIRED, Twins};
 use crate::store::service::instances;
+use crate::store::service::parts::{self, Part};
 use crate::store::service::privileges::{self, Privilege};
 use crate::store::service::streams::{self, BlockedFilter};
 
@@ -45,7 +46,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
             let mut around = streams::circumstances(tx).await?;
             let outbox = BlockedFilter {
                 tables: vec![WorkTable::Outbox],
-                scan_limit: Some(SCAN_LIMIT),
+                scan_limit: parts::bound(tx, Part::Outbox).is_none().then_some(SCAN_LIMIT),
                 ..BlockedFilter::default()
             };
             let found = streams::blocked(tx, &outbox, None, &around, 0).await?;

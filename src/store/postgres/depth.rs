@@ -13,12 +13,12 @@ pub enum Depth {
     Bounded(i32),
 }
 
-/// The depth of a store. Each transaction gets a copy with edges of its own.
+/// The depth of a store. Each transaction gets a copy with cuts of its own.
 #[derive(Clone, Debug, Default)]
 pub(in crate::store) struct Bounds {
     pub depth: Depth,
-    /// The id at which a part ends, by the comparison that selects the part.
-    pub edges: BTreeMap<&'static str, Uuid>,
+    /// Where scans stop, by column.
+    pub cuts: BTreeMap<&'static str, Cut>,
     left_out: Arc<Mutex<BTreeSet<String>>>,
 }
 
@@ -41,16 +41,16 @@ impl Bounds {
 pub(in crate::store) struct Cut {
     /// The scan as the statement spells it.
     pub scan: &'static str,
-    /// A column and an operator.
-    pub comparison: &'static str,
+    pub column: &'static str,
+    pub operator: &'static str,
     pub edge: Uuid,
 }
 
 impl Cut {
     /// The planner treats the join as a plain condition. As text, it costs nothing where no table is large.
     pub fn apply(self, sql: &str) -> String {
-        let Self { scan, comparison, edge } = self;
+        let Self { scan, column, operator, edge } = self;
         debug_assert!(sql.contains(scan), "the statement has no {scan}");
-        sql.replacen(scan, &format!("{scan} JOIN (SELECT) AS part ON {comparison} '{edge}'::uuid"), 1)
+        sql.replacen(scan, &format!("{scan} JOIN (SELECT) AS part ON {column} {operator} '{edge}'::uuid"), 1)
     }
 }

@@ -9,6 +9,7 @@ use uuid::Uuid;
 
 use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::Admitted;
+use super::parts;
 use super::writes::rows;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
@@ -39,7 +40,9 @@ pub async fn list(
         TimeOrder::Oldest => on_dead_letters!("service/dead_letters/list_oldest.sql"),
     };
     let doing = "list the dead letters";
+    let beyond = parts::narrow_search(tx, filter, order).await?;
     if after.is_none()
+        && beyond.is_none()
         && let Ok(limit) = i32::try_from(limit)
         && let Some(first) = filters::all_dead_letters(sql, filter)
     {
@@ -51,7 +54,11 @@ pub async fn list(
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
         .bind(limit)
         .bind(ERROR_TEXT);
-    tx.decoded(doing, DEAD_LETTER, list).await
+    let rows = tx.decoded(doing, DEAD_LETTER, list).await?;
+    if let Some(beyond) = beyond.filter(|_| (rows.len() as i64) < limit) {
+        parts::leave_out(tx, &beyond);
+    }
+    Ok(rows)
 }
 
 /// A dead letter with the facts that decide whether it may run again.

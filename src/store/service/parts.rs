@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::Admitted;
 use crate::domain::filter::DeadLetterFilter;
+use crate::domain::order::TimeOrder;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::depth::{Cut, Depth};
@@ -30,17 +31,17 @@ pub enum Part {
 }
 
 impl Part {
-    const fn comparison(self) -> &'static str {
+    const fn column(self) -> &'static str {
         match self {
-            Self::Outbox | Self::Failed => "w.message_id <",
-            Self::Scheduled => "w.stream_id <=",
-            Self::DeadLetters => "d.dead_letter_id >",
+            Self::Outbox | Self::Failed => "w.message_id",
+            Self::Scheduled => "w.stream_id",
+            Self::DeadLetters => "d.dead_letter_id",
         }
     }
 }
 
 /// The store's bound, if it has one and the statistics say that the part's table is very large.
-pub(super) fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
+pub fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
     let Depth::Bounded(rows) = tx.bounds.depth else { return None };
     let (table, times) = if part == Part::DeadLetters { ("wh_dead_letters", 1) } else { ("wh_outbox", 10) };
     (*tx.capabilities().estimated_rows.get(table)? > i64::from(rows) * times).then_some(rows)
@@ -50,44 +51,90 @@ pub(super) fn bound(tx: &ReadTx<'_>, part: Part) -> Option<i32> {
 ///
 /// A failure narrows nothing and keeps the transaction usable. The scan itself then reports what is wrong.
 pub async fn narrow(tx: &mut ReadTx<'_>, part: Part) -> bool {
+    narrow_from(tx, part, if part == Part::DeadLetters { TimeOrder::Newest } else { TimeOrder::Oldest }).await
+}
+
+/// Like [`narrow`], for a list that begins at the given end of the table.
+pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder) -> bool {
     let Some(bound) = bound(tx, part) else { return false };
-    let (few, half) = (bound / COSTLY, bound / 2);
+    let (few, half, newest) = (bound / COSTLY, bound / 2, end == TimeOrder::Newest);
     let ask = || match part {
-        Part::Outbox => Inline::new(sql!("service/parts/outbox.sql")).int(bound).nulls(1),
-        Part::Failed => Inline::new(sql!("service/parts/outbox.sql")).int(bound).int(few),
+        Part::Outbox => Inline::new(sql!("service/parts/outbox.sql")).int(bound).flag(newest).nulls(1),
+        Part::Failed => Inline::new(sql!("service/parts/outbox.sql")).int(bound).flag(newest).int(few),
         Part::Scheduled => Inline::new(sql!("service/parts/scheduled.sql")).int(few),
         Part::DeadLetters => {
-            Inline::new(on_dead_letters!("service/parts/dead_letters.sql")).nulls(17).int(half)
+            Inline::new(on_dead_letters!("service/parts/dead_letters.sql")).nulls(17).int(half).flag(newest)
         }
     };
     tx.foresee(vec![ask()]).await;
     let edge = tx.batch(DOING, [ask()]).await.and_then(|[rows]| read_ids::<Vec<Uuid>>(DOING, &rows));
+    let Some(edge) = edge.unwrap_or_default().pop() else { return false };
+    stop_at(tx, part, end, edge);
     let beyond = match part {
-        Part::Outbox | Part::Failed => format!("all but the oldest {bound} outbox messages"),
+        Part::Outbox | Part::Failed => all_but(end, bound, "outbox messages"),
         Part::Scheduled => format!(
             "the outbox streams after the first {few} scheduled messages, and messages without a stream,"
         ),
-        Part::DeadLetters => format!("all but the newest {half} dead letters"),
+        Part::DeadLetters => all_but(end, half, "dead letters"),
     };
-    end_at(tx, part, edge.unwrap_or_default().pop(), &beyond)
+    leave_out(tx, &beyond);
+    true
 }
 
-/// Like [`narrow`], to the newest dead letters that pass the filter. Signatures and verdicts are judged within them.
+/// Like [`narrow`], to the newest dead letters that may pass the filter.
 pub(super) async fn narrow_dead_letters(tx: &mut ReadTx<'_>, filter: &DeadLetterFilter) -> Result<bool> {
     let Some(bound) = bound(tx, Part::DeadLetters) else { return Ok(false) };
-    tx.bounds.edges.remove(Part::DeadLetters.comparison());
-    let (sql, rows) = (on_dead_letters!("service/parts/dead_letters.sql"), bound / COSTLY);
-    let find = filters::dead_letters(sql, filter, &Admitted::ANY, FilterContext::by(tx)).bind(rows);
-    let mut edge: Vec<Uuid> = tx.ids(DOING, find).await?;
-    let which = if filter.narrows() { " that may match" } else { "" };
-    Ok(end_at(tx, Part::DeadLetters, edge.pop(), &format!("all but the newest {rows} dead letters{which}")))
+    let beyond = stop_after(tx, filter, TimeOrder::Newest, bound / COSTLY).await?;
+    Ok(beyond.inspect(|beyond| leave_out(tx, beyond)).is_some())
 }
 
-fn end_at(tx: &mut ReadTx<'_>, part: Part, edge: Option<Uuid>, beyond: &str) -> bool {
-    let Some(edge) = edge else { return false };
-    tx.bounds.edges.insert(part.comparison(), edge);
-    leave_out(tx, beyond);
-    true
+/// Narrows a list that has to look into each dead letter.
+///
+/// Returns what lies beyond the part instead of noting it, because a page that fills up earlier leaves nothing out.
+pub(super) async fn narrow_search(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    end: TimeOrder,
+) -> Result<Option<String>> {
+    match bound(tx, Part::DeadLetters) {
+        Some(bound) if filter.messages.is_judged() => stop_after(tx, filter, end, bound / COSTLY).await,
+        Some(bound) if filter.messages.searches() => stop_after(tx, filter, end, bound / 2).await,
+        _ => Ok(None),
+    }
+}
+
+/// Stops scans after `rows` dead letters that meet the cheap conditions of the filter, and describes the rest, if any.
+///
+/// The other conditions choose among these. If they counted too, a search that matches nothing would read everything.
+async fn stop_after(
+    tx: &mut ReadTx<'_>,
+    filter: &DeadLetterFilter,
+    end: TimeOrder,
+    rows: i32,
+) -> Result<Option<String>> {
+    tx.bounds.cuts.remove(Part::DeadLetters.column());
+    let cheap = DeadLetterFilter { messages: filter.messages.without_searches(), ..filter.clone() };
+    let sql = on_dead_letters!("service/parts/dead_letters.sql");
+    let find = filters::dead_letters(sql, &cheap, &Admitted::ANY, FilterContext::by(tx));
+    let mut edge: Vec<Uuid> = tx.ids(DOING, find.bind(rows).bind(end == TimeOrder::Newest)).await?;
+    let Some(edge) = edge.pop() else { return Ok(None) };
+    stop_at(tx, Part::DeadLetters, end, edge);
+    Ok(Some(all_but(end, rows, if cheap.narrows() { "dead letters that may match" } else { "dead letters" })))
+}
+
+fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
+    let scan = if part == Part::DeadLetters { "FROM wh_dead_letters AS d" } else { "FROM wh_outbox AS w" };
+    let operator = match (part, end) {
+        (Part::Scheduled, _) => "<=",
+        (_, TimeOrder::Oldest) => "<",
+        (_, TimeOrder::Newest) => ">",
+    };
+    tx.bounds.cuts.insert(part.column(), Cut { scan, column: part.column(), operator, edge });
+}
+
+fn all_but(end: TimeOrder, count: i32, rows: &str) -> String {
+    let end = if end == TimeOrder::Newest { "newest" } else { "oldest" };
+    format!("all but the {end} {count} {rows}")
 }
 
 /// Notes something that a complete reading would have told.
@@ -97,7 +144,5 @@ pub(super) fn leave_out(tx: &ReadTx<'_>, what: &str) {
 
 /// Where scans stop, if the transaction was narrowed to `part`.
 pub(super) fn cut(tx: &ReadTx<'_>, part: Part) -> Option<Cut> {
-    let scan = if part == Part::DeadLetters { "FROM wh_dead_letters AS d" } else { "FROM wh_outbox AS w" };
-    let comparison = part.comparison();
-    tx.bounds.edges.get(comparison).map(|edge| Cut { scan, comparison, edge: *edge })
+    tx.bounds.cuts.get(&part.column()).copied()
 }

@@ -11,7 +11,7 @@ use super::parts::{self, Part};
 use super::work_rows;
 use crate::domain::filter::WorkFilter;
 use crate::domain::histogram::age_bounds;
-use crate::domain::order::CandidateOrder;
+use crate::domain::order::{CandidateOrder, TimeOrder};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
@@ -69,12 +69,13 @@ pub async fn list(
         on_work_rows!(tx.capabilities(), "service/poison/list_by_time.sql")
     };
     let doing = "list the poison candidates";
-    let cut = match candidates.filter.messages.attempts.least {
-        Some(least) if least > INDEXED_ABOVE => None,
-        // A part holds the oldest rows.
-        _ if candidates.order == CandidateOrder::Newest => None,
-        _ if candidates.filter.failed_only => narrow(tx, candidates.filter, Part::Failed).await,
-        _ => narrow(tx, candidates.filter, Part::Outbox).await,
+    let Candidates { filter, order, .. } = candidates;
+    let end = if order == CandidateOrder::Newest { TimeOrder::Newest } else { TimeOrder::Oldest };
+    let indexed = filter.messages.attempts.least.is_some_and(|least| least > INDEXED_ABOVE);
+    let cut = match indexed {
+        true if !filter.messages.is_judged() => None,
+        false if !filter.failed_only => narrow(tx, filter, Part::Outbox, end).await,
+        _ => narrow(tx, filter, Part::Failed, end).await,
     };
     if by_attempts
         && !candidates.judged
@@ -104,10 +105,10 @@ pub async fn list(
 }
 
 /// Narrows a very large outbox, unless the filter excludes it or names streams.
-async fn narrow(tx: &mut ReadTx<'_>, filter: &WorkFilter, part: Part) -> Option<Cut> {
+async fn narrow(tx: &mut ReadTx<'_>, filter: &WorkFilter, part: Part, end: TimeOrder) -> Option<Cut> {
     let has_outbox = filter.tables.is_empty() || filter.tables.contains(&WorkTable::Outbox);
     if has_outbox && filter.messages.stream_ids.is_empty() {
-        parts::narrow(tx, part).await;
+        parts::narrow_from(tx, part, end).await;
     }
     parts::cut(tx, part)
 }
@@ -176,7 +177,7 @@ pub async fn count(
     mut take: impl FnMut(Counted),
 ) -> Result<()> {
     let sql = on_work_rows!(tx.capabilities(), "service/poison/histogram.sql");
-    let cut = narrow(tx, filter, Part::Failed).await;
+    let cut = narrow(tx, filter, Part::Failed, TimeOrder::Oldest).await;
     let admitted = judged::work_rows(tx, filter).await?;
     let count = filters::work_rows_up_to(sql, filter, &admitted, tx.now(), cut)
         .bind(by.word())
