@@ -324,7 +324,7 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
     let shop = Shop::new().await;
     let letter = shop.orders.insert(DeadLetter::alone().body(json!({"city": "Lisbn"}))).await;
     shop.run("policy set look --over 0 --profile orders --reason r --yes").expect_status(0);
-    let edit = format!("dlq edit {letter} --yes");
+    let edit = format!("dlq edit {letter} --allow-lossy --yes");
     assert_eq!(
         shop.proposal(&edit, "").await["command"],
         format!("whizbang {edit} --profile orders --reason r")

@@ -53,7 +53,12 @@ async fn a_correlation_leads_from_where_it_was_made_to_where_it_died() {
     shop.b.insert(Row::deduplication(placed, 1).at("-8m")).await;
     shop.b.insert(event().id(placed).at("-7m")).await;
     let body = json!({"h": [{"Correlation_ID": "order-7"}], "p": {"card": "hunter2"}});
-    let dead = shop.b.insert(DeadLetter::outbox().id(asked).at("-5m").metadata(json!({})).body(body)).await;
+    let dead = shop
+        .b
+        .insert(
+            DeadLetter::outbox().id(Uuid::now_v7()).source(asked).at("-5m").metadata(json!({})).body(body),
+        )
+        .await;
     for (id, message, count) in [(placed, placed, 3), (dead, asked, 2)] {
         let table = shop.show(id, &[]).stdout;
         let marked: Vec<&str> = table.lines().filter(|line| line.starts_with('*')).collect();

@@ -99,7 +99,7 @@ on_eras!([era_e_plus EPlus] a_slow_part_is_left_out_and_names_the_flag);
 async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     add_billing_service(&db).await;
     let sagas = "[saga.checkout]\nterminal = ['DONE']\nquery = \"SELECT *, 'PAID' AS state, 'EUR' AS currency \
-                 FROM (VALUES ('shared', 100), (current_schema()::text, 7)) AS s (saga_id, amount)\"\n";
+                 FROM (VALUES ('shared', 100), (current_setting('search_path'), 7)) AS s (saga_id, amount)\"\n";
     let program = Whizbang::new(&db).config(sagas).args(REPORT).args(["--all-schemas", "-o", "json"]);
     let report = program.run().json();
     assert_eq!(report["data"][0]["money"][0]["amount"], "107", "{report}");
