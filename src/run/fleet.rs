@@ -1,6 +1,6 @@
 //! What each command does with `--fleet`.
 
-use clap::Parser;
+use clap::{CommandFactory, Parser};
 
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
@@ -103,10 +103,11 @@ fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
 /// The quoted words to repeat for one service: without `switches`, and without the options of scope and output.
 fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
     let mut words = without(&argv[1..], switches, &["--fleet", "--schema", "--output", "-o", "--columns"]);
-    // A printed command begins with its verb, so flags that were typed before it go to the end.
+    // A printed command begins with its name, so flags that were typed before it go to the end.
+    let cli = Cli::command();
     let is_actor = |at: usize| words[..at].last().is_some_and(|word| word == "--actor");
-    let verb = (0..words.len()).find(|&at| !is_actor(at) && is_change(&words[at..].join(" ")));
-    words.rotate_left(verb.unwrap_or(0));
+    let name = (0..words.len()).find(|&at| !is_actor(at) && cli.find_subcommand(&words[at]).is_some());
+    words.rotate_left(name.unwrap_or(0));
     words.iter().map(|word| quote(word)).collect()
 }
 
@@ -131,7 +132,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_repeated_command_begins_with_its_verb() {
+    fn a_repeated_command_begins_with_its_name() {
+        let argv = ["whizbang", "stream", "--utc", "park", "1"].map(str::to_owned);
+        assert_eq!(typed(&argv, &[]), argv[1..]);
         let argv = ["whizbang", "--fleet", "a", "--actor", "undo", "dlq", "hold", "--all"].map(str::to_owned);
         assert_eq!(typed(&argv, &[]), ["dlq", "hold", "--all", "--actor", "undo"]);
     }
