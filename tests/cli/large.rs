@@ -80,6 +80,13 @@ async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
 }
 
 #[tokio::test]
+async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
+    let db = filled().await;
+    let vouches = |line| run(&db, line).stdout.contains("no outbox message is late");
+    assert!(vouches("doctor --thorough") && !vouches("doctor"));
+}
+
+#[tokio::test]
 async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
     let db = filled().await;
     assert_eq!(run(&db, "dlq groups -o json").json()["summary"]["total"], 24);

@@ -44,14 +44,18 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
     let found = store
         .read_of(service, async |tx| {
             let mut around = streams::circumstances(tx).await?;
+            if parts::bound(tx, Part::Outbox).is_some() {
+                let gap = "the outbox is too large to search quickly for messages that are late to be grouped; `--thorough` does";
+                return Ok(hindrances(&around, tx.capabilities(), Some(gap)));
+            }
             let outbox = BlockedFilter {
                 tables: vec![WorkTable::Outbox],
-                scan_limit: parts::bound(tx, Part::Outbox).is_none().then_some(SCAN_LIMIT),
+                scan_limit: Some(SCAN_LIMIT),
                 ..BlockedFilter::default()
             };
             let found = streams::blocked(tx, &outbox, None, &around, 0).await?;
             around.grouped = found.grouped;
-            Ok(hindrances(&around, tx.capabilities(), found.gaps.first()))
+            Ok(hindrances(&around, tx.capabilities(), found.gaps.first().map(String::as_str)))
         })
         .await;
     findings.extend(isolated("inbox-claims", found)?);
@@ -233,7 +237,7 @@ fn unplaced(found: &OddRows) -> Finding {
 /// Checks for causes of delay that no stream shows, as far as they apply to this schema.
 ///
 /// `gap` describes what could not be searched in the outbox.
-fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&String>) -> Vec<Finding> {
+fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> Vec<Finding> {
     let found = |check, status, why: Option<String>, fine: &str| match why {
         Some(why) => Finding::new(status, check, why),
         None => Finding::ok(check, fine),

@@ -20,13 +20,13 @@ const COSTLY: i32 = 10;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// The oldest outbox rows.
+    /// Outbox rows, by default the oldest.
     Outbox,
     /// The same, unless so few have failed that their index finds all of them quickly.
     Failed,
     /// The scheduled outbox rows of the first streams. Streams stay whole, so their heads are the true ones.
     Scheduled,
-    /// The newest dead letters.
+    /// Dead letters, by default the newest.
     DeadLetters,
 }
 
