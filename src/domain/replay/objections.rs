@@ -1,5 +1,7 @@
 //! Objections to a replay, and warnings about it.
 
+use uuid::Uuid;
+
 use super::choice::{Candidate, unrecovered};
 use super::facts::{Body, Details, Facts};
 use super::order::{Cursor, LaterRan};
@@ -105,8 +107,7 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
         };
         return vec![Objection::new("recovered", format!("it was recovered {when}; {became}"))];
     }
-    // Before era E, such a dead letter would be marked as recovered itself.
-    if let Some(newer) = facts.choice.recovered_since.filter(|_| facts.choice.chosen.settled) {
+    if let Some(newer) = recovered_instead(facts, rules) {
         return vec![Objection::new(
             "recovered",
             format!("the message was recovered from a newer dead letter, {newer}"),
@@ -138,6 +139,14 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
             vec![Objection::new("unknown-status", format!("its recovery status, {status}, is not known"))]
         }
     }
+}
+
+/// The newer dead letter that took over from this one and was recovered (facts §6.32).
+///
+/// Before era E, both would be marked as recovered. Giving the older one up later does not change what happened.
+fn recovered_instead(facts: &Facts, rules: Rules) -> Option<Uuid> {
+    let superseded = facts.choice.chosen.settled || rules.follows_message && facts.details.tried;
+    facts.choice.recovered_since.filter(|_| superseded)
 }
 
 /// The objection to a message that was replayed before and left its table without a sign of failure.
@@ -258,7 +267,7 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
     let letter = &facts.choice.chosen.letter;
     if let (Some(newer), Some(table)) = (facts.choice.recovered_since, facts.table)
         && unrecovered(letter)
-        && !facts.choice.chosen.settled
+        && recovered_instead(facts, rules).is_none()
         && !facts.details.present
     {
         let message = format!(

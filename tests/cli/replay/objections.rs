@@ -158,6 +158,8 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
     };
     assert_eq!(by_filter(&[]), 0);
     assert_eq!(by_filter(&flags), 1);
+    Whizbang::new(&db).args(["dlq", "give-up", &letters[0].to_string(), "--reason", "r", "--yes"]).run();
+    refused(&db, message, &flags, "recovered");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
 

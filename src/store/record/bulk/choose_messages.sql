@@ -19,5 +19,5 @@ FROM (
                ))
     ) AS state (unrecovered)
     WHERE $19 OR unrecovered
-    ORDER BY d.source_table, d.source_id, unrecovered DESC, d.dead_lettered_at DESC
+    ORDER BY d.source_table, d.source_id, unrecovered DESC, d.dead_lettered_at DESC, d.dead_letter_id DESC
 ) AS d
