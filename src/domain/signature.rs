@@ -97,8 +97,9 @@ fn headline(exception: &Exception<'_>) -> String {
 
 /// What follows the last separator, or the whole text.
 fn last_error(text: &str) -> &str {
-    let last =
-        LAST_ERROR.iter().filter_map(|separator| text.rfind(separator).map(|at| at + separator.len())).max();
+    // Searching forwards is much faster, and most texts have no separator.
+    let separators = LAST_ERROR.into_iter().filter(|separator| text.contains(separator));
+    let last = separators.filter_map(|separator| text.rfind(separator).map(|at| at + separator.len())).max();
     let rest = last.map_or(text, |at| &text[at..]);
     // A row without an error leaves nothing behind the separator; then the worker's words are all there is.
     if rest.trim().is_empty() { text } else { rest }

@@ -24,12 +24,7 @@ pub(super) struct Exception<'a> {
 
 impl<'a> Exception<'a> {
     pub(super) fn parse(text: &'a str) -> Self {
-        let innermost = text.find(END_OF_INNER).map_or(text, |end| &text[..end]);
-        let start = innermost
-            .rmatch_indices(ARROW)
-            .map(|(at, arrow)| at + arrow.len())
-            .find(|at| split_kind(without_number(&innermost[*at..])).0.is_some())
-            .unwrap_or_default();
+        let start = innermost_start(text).unwrap_or_default();
         let text = without_number(&text[start..]).trim_start();
         let message_end = end_of_message(text);
         let (kind, message) = split_kind(&text[..message_end]);
@@ -45,6 +40,18 @@ impl<'a> Exception<'a> {
             .collect();
         if own.is_empty() { all().take(limit).collect() } else { own }
     }
+}
+
+/// Where the innermost exception begins, if the text has inner exceptions.
+fn innermost_start(text: &str) -> Option<usize> {
+    if !text.contains(ARROW) {
+        return None;
+    }
+    let innermost = text.find(END_OF_INNER).map_or(text, |end| &text[..end]);
+    innermost
+        .rmatch_indices(ARROW)
+        .map(|(at, arrow)| at + arrow.len())
+        .find(|at| split_kind(without_number(&innermost[*at..])).0.is_some())
 }
 
 /// The maximum number of exceptions parsed from one text.
@@ -134,7 +141,8 @@ fn method(line: &str) -> Option<String> {
     }
     let call = trimmed.strip_prefix("at ")?;
     let name = call[..call.find(['(', '[']).unwrap_or(call.len())].trim_end();
-    let name = name.split(" in ").next().unwrap_or_default();
+    let file = name.match_indices(' ').find(|(at, _)| name[*at..].starts_with(" in "));
+    let name = file.map_or(name, |(at, _)| &name[..at]);
     if name.is_empty() { None } else { Some(demangled(name)) }
 }
 

@@ -95,6 +95,9 @@ fn end_of_word(chars: &[char], start: usize) -> usize {
 }
 
 fn scrub_word(word: &[char], result: &mut String) {
+    if word.iter().all(char::is_ascii_alphabetic) {
+        return result.extend(word);
+    }
     let core_length =
         word.len() - word.iter().rev().take_while(|c| matches!(c, '.' | ':' | '!' | '?' | ',')).count();
     let (core, punctuation) = word.split_at(core_length);

@@ -134,7 +134,7 @@ pub async fn groups(
     let (admitted, mut verdicts) = judged::dead_letters(tx, filter, with_verdicts).await?;
     let mut known: HashMap<Option<ErrorSignature>, FirstAppearance> = HashMap::new();
     // A text is returned once for each generation it appeared in.
-    let mut numbers: BTreeMap<i64, i32> = BTreeMap::new();
+    let mut numbers: HashMap<i64, i32> = HashMap::new();
     // The filter may exclude an error's first appearance, so search all dead letters that could have the error.
     let types = if only_passing { None } else { types_that_pass(tx, filter, &admitted).await? };
     let narrowed = types.is_some();
