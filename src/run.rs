@@ -173,8 +173,10 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
     }
     if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         // Rendering the pages takes a few milliseconds, so do it only when one is shown.
-        let program = help::with_pages(Cli::whole(), |name| argv.iter().any(|word| word == name));
-        let shown = program.try_get_matches_from(argv).err().unwrap_or(error);
+        let mut program = help::with_pages(Cli::whole(), |name| argv.iter().any(|word| word == name));
+        let shown = program.try_get_matches_from_mut(argv).err().unwrap_or(error);
+        // The process is about to end, and freeing the whole command tree would take a quarter of its time.
+        std::mem::forget(program);
         return show(&shown, is_help, streams);
     }
     let colour_notes = colour(false, env, streams.stderr_is_terminal);
