@@ -10,7 +10,7 @@ use clap::{CommandFactory, Parser};
 
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
-use crate::commands::{check, completions, runbook};
+use crate::commands::{check, completions, config, runbook};
 use crate::domain::check::State;
 use crate::domain::printed::{command, is_change, named_page, program, started_as};
 use crate::domain::tools::instant::Instant;
@@ -101,7 +101,9 @@ fn named(argv: &[OsString]) -> String {
 fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: Clock) -> Result<ExitStatus> {
     let Cli { globals, command } = cli;
     let command = command.unwrap_or(Command::Overview(Overview::default()));
-    if globals.connection.fleet.is_none()
+    // These two are the same for every fleet, and must work when the configuration does not.
+    let ignores_fleet = matches!(command, Command::Help(_) | Command::Config(config::Command::Check(_)));
+    if (ignores_fleet || globals.connection.fleet.is_none())
         && let Some(status) = command.run_alone(console, &globals, &env)?
     {
         return Ok(status);

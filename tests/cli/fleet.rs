@@ -367,6 +367,15 @@ async fn on_a_terminal_it_asks_nothing() {
 }
 
 #[test]
+fn help_and_the_check_of_the_configuration_work_for_a_broken_fleet() {
+    let config = "[fleet.shop]\nprofiles = []\n[fleet.bank]\nprofiles = []\n";
+    let run = |line: &str| Whizbang::without_database().config(config).args(line.split(' ')).run();
+    let (alone, in_fleet) = (run("config check"), run("config check --fleet shop").expect_status(78));
+    assert!(alone.stdout.contains("bank") && in_fleet.stdout.contains("bank"));
+    run("help dlq list --fleet shop").expect_status(0);
+}
+
+#[test]
 fn mistakes_are_found_before_any_database_is_asked() {
     for (profiles, line, status, said) in [
         ("['a']", "--fleet shp", 78, "choose from: shop"),
