@@ -1,6 +1,4 @@
 //! The sort orders of lists, and positions in a list sorted by time.
-//!
-//! An order has its own `.sql` file if reversing it by a parameter would lose the index.
 
 use std::cmp::Reverse;
 

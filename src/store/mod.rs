@@ -25,6 +25,9 @@
 //! `FROM (SELECT NULL::int AS failures) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column, the name resolves to the
 //! outer null. A table that some schemas lack needs a file of its own.
 //!
+//! The server plans each statement with its values. A `CASE` on a parameter therefore costs nothing and keeps the index, in a
+//! condition as well as in `ORDER BY`, so a variant of a statement needs no second file.
+//!
 //! The tables of a service in trouble are large, and their statistics may be old. A statement that runs often must not read one of
 //! them from end to end: ask for a value by a subquery rather than by `EXISTS`, give both ends of a range rather than a limit, and
 //! write `OFFSET 0` where the planner would otherwise begin at the wrong end. `tests/store/plans.rs` checks the plans.

@@ -170,19 +170,18 @@ async fn dead_letters_come_by_their_primary_key_either_way(db: TestDatabase) {
          ANALYZE {home}.wh_dead_letters"
     ))
     .await;
-    for (file, scan) in [
-        ("service/dead_letters/list.sql", "Index Scan Backward using"),
-        ("service/dead_letters/list_oldest.sql", "Index Scan using"),
-    ] {
-        let sql = on(["service/dead_letters/passing.sql", file]);
+    let sql = on(["service/dead_letters/passing.sql", "service/dead_letters/list.sql"]);
+    for (newest, scan) in [(true, "Index Scan Backward using"), (false, "Index Scan using")] {
         for after in [None, Some(Uuid::from_u128(u128::MAX / 2))] {
             let mut arguments = filter(None, false);
             arguments.add(after).unwrap();
             arguments.add(false).unwrap();
             arguments.add(51_i64).unwrap();
             arguments.add(4_000).unwrap();
+            arguments.add(newest).unwrap();
             let plan = plan(&db, &sql, arguments).await;
             assert!(plan.contains(scan) && !plan.contains("Sort"), "{plan}");
+            assert_eq!(plan.contains("Index Cond"), after.is_some(), "{plan}");
         }
     }
 }

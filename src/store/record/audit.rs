@@ -89,11 +89,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Operation>> {
     tx.capabilities().require_operator_schema()?;
-    let sql = match order {
-        TimeOrder::Newest => sql!("record/audit/list.sql"),
-        TimeOrder::Oldest => sql!("record/audit/list_oldest.sql"),
-    };
-    let list = statement(sql)
+    let list = statement(sql!("record/audit/list.sql"))
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
         .bind(limit)
@@ -104,7 +100,8 @@ pub async fn list(
         .bind(any(filter.actions.clone()))
         .bind(filter.target)
         .bind(filter.ticket.as_ref().map(Glob::to_like))
-        .bind(any(filter.states.clone()));
+        .bind(any(filter.states.clone()))
+        .bind(order == TimeOrder::Newest);
     tx.rows("list the operations", list).await
 }
 

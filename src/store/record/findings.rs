@@ -189,11 +189,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Finding>> {
     tx.capabilities().require_findings()?;
-    let sql = match order {
-        TimeOrder::Newest => sql!("record/findings/list.sql"),
-        TimeOrder::Oldest => sql!("record/findings/list_oldest.sql"),
-    };
-    let list = statement(sql)
+    let list = statement(sql!("record/findings/list.sql"))
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
         .bind(limit)
@@ -203,7 +199,8 @@ pub async fn list(
         .bind(any(filter.severities.clone()))
         .bind(any(filter.sagas.clone()))
         .bind(filter.since.as_ref().map(|bound| bound.fix(tx.now())))
-        .bind(filter.until.as_ref().map(|bound| bound.fix(tx.now())));
+        .bind(filter.until.as_ref().map(|bound| bound.fix(tx.now())))
+        .bind(order == TimeOrder::Newest);
     let rows: Vec<Row> = tx.rows("list the findings", list).await?;
     Ok(rows.into_iter().map(Finding::from).collect())
 }

@@ -35,10 +35,8 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Decoded<DeadLetter>>> {
     tx.capabilities().require_dead_letters()?;
-    let sql = match order {
-        TimeOrder::Newest => on_dead_letters!("service/dead_letters/list.sql"),
-        TimeOrder::Oldest => on_dead_letters!("service/dead_letters/list_oldest.sql"),
-    };
+    let sql = on_dead_letters!("service/dead_letters/list.sql");
+    let newest = order == TimeOrder::Newest;
     let doing = "list the dead letters";
     let beyond = parts::narrow_search(tx, filter, order).await?;
     if after.is_none()
@@ -46,14 +44,16 @@ pub async fn list(
         && let Ok(limit) = i32::try_from(limit)
         && let Some(first) = filters::all_dead_letters(sql, filter)
     {
-        let [rows] = tx.batch(doing, [first.nulls(1).flag(false).int(limit).int(ERROR_TEXT)]).await?;
+        let [rows] =
+            tx.batch(doing, [first.nulls(1).flag(false).int(limit).int(ERROR_TEXT).flag(newest)]).await?;
         return read_each(doing, DEAD_LETTER, &rows);
     }
     let list = filters::dead_letters(sql, filter, &Admitted::ANY, FilterContext::by(tx))
         .bind(after.map(|(id, _)| id))
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
         .bind(limit)
-        .bind(ERROR_TEXT);
+        .bind(ERROR_TEXT)
+        .bind(newest);
     let rows = tx.decoded(doing, DEAD_LETTER, list).await?;
     if let Some(beyond) = beyond.filter(|_| (rows.len() as i64) < limit) {
         parts::leave_out(tx, &beyond);

@@ -1,7 +1,8 @@
 -- needs: whizbang_operator
--- Operations, newest first.
+-- Lists operations by the time at which they began.
 -- $1 after this time  $2 and this operation  $3 limit  $4 services  $5 since  $6 until  $7 actor (LIKE)
 -- $8 actions  $9 id of an operation, message, dead letter or stream  $10 ticket (LIKE)  $11 states
+-- $12 newest first
 SELECT o.operation_id, o.action, o.service, o.state, o.actor, o.os_user, o.host, o.database_role, o.reason, o.ticket,
        o.selection, o.parameters, o.argv, o.tool_version, o.era, o.started_at, o.settled_at,
        o.matched, o.done, o.skipped, o.failed, o.pending, o.error,
@@ -13,7 +14,8 @@ SELECT o.operation_id, o.action, o.service, o.state, o.actor, o.os_user, o.host,
        coalesce((SELECT i.named FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id ORDER BY i.ordinal LIMIT 1),
                 o.selection -> 'ids' ->> 0) AS first_item
 FROM whizbang_operator.operations AS o
-WHERE ($1::timestamptz IS NULL OR (o.started_at, o.operation_id) < ($1, $2))
+WHERE ($1::timestamptz IS NULL
+       OR CASE WHEN $12 THEN (o.started_at, o.operation_id) < ($1, $2) ELSE (o.started_at, o.operation_id) > ($1, $2) END)
   AND ($4::text[] IS NULL OR o.service = ANY ($4))
   AND ($5::timestamptz IS NULL OR o.started_at >= $5)
   AND ($6::timestamptz IS NULL OR o.started_at <= $6)
@@ -30,5 +32,5 @@ WHERE ($1::timestamptz IS NULL OR (o.started_at, o.operation_id) < ($1, $2))
   )))
   AND ($10::text IS NULL OR o.ticket LIKE $10)
   AND ($11::text[] IS NULL OR o.state = ANY ($11))
-ORDER BY o.started_at DESC, o.operation_id DESC
+ORDER BY CASE WHEN $12 THEN o.started_at END DESC, CASE WHEN $12 THEN o.operation_id END DESC, o.started_at, o.operation_id
 LIMIT $3
