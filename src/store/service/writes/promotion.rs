@@ -12,6 +12,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::service::filters::on_inbox;
 use crate::store::service::instances;
 
 /// The rows to move from one table, as parallel lists.
@@ -127,22 +128,24 @@ async fn attempt(
 }
 
 fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Statement<'static> {
-    let bound = |sql| {
-        statement(sql)
-            .bind(rows.ids.clone())
-            .bind(rows.dead_letter_ids.clone())
-            .bind(rows.failure_reasons.clone())
-            .bind(generation.to_owned())
-    };
-    // The function began to append the row's own error at about the time this column was added (facts §0: 118 to 121).
-    // We can detect the column but not the function's behaviour. If the guess is wrong, `mend_texts` corrects it.
-    let appends = tx.capabilities().column("wh_message_deduplication", "observation_count");
-    match table {
-        WorkTable::Outbox => bound(sql!("service/writes/promote/move_own_error_outbox.sql")),
-        _ if appends => bound(sql!("service/writes/promote/move_row_error.sql")).bind(table.wh_name()),
-        WorkTable::Inbox => bound(sql!("service/writes/promote/move_own_error_inbox.sql")),
-        WorkTable::Perspective => bound(sql!("service/writes/promote/move_own_error_perspective.sql")),
-    }
+    let capabilities = tx.capabilities();
+    // The function never adds the error of an outbox row. For the other tables it began to at about the time this column
+    // was added (facts §0: 118 to 121). If that guess is wrong, `mend_texts` corrects the result.
+    let adds_error =
+        table != WorkTable::Outbox && capabilities.column("wh_message_deduplication", "observation_count");
+    let sql = on_inbox!(
+        capabilities.split_inbox(),
+        sql!("service/shapes/work.sql"),
+        sql!("service/writes/promote/move.sql")
+    );
+    statement(sql)
+        .bind(rows.ids.clone())
+        .bind(rows.dead_letter_ids.clone())
+        .bind(rows.failure_reasons.clone())
+        .bind(generation.to_owned())
+        .bind(table.wh_name())
+        .bind(table.name())
+        .bind(!adds_error)
 }
 
 /// Ensures that each new dead letter has its row's error exactly once, whatever the service's function stored.
