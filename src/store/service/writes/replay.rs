@@ -18,6 +18,7 @@ use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::service::filters::on_inbox;
 
 #[derive(FromRow)]
 struct Locked {
@@ -96,10 +97,9 @@ pub(in crate::store) async fn check(
 ) -> Result<()> {
     let sql = match table {
         WorkTable::Outbox => sql!("service/writes/replay/came_out_outbox.sql"),
-        WorkTable::Inbox if tx.capabilities().split_inbox() => {
-            sql!("service/writes/replay/came_out_inbox_split.sql")
+        WorkTable::Inbox => {
+            on_inbox!(tx.capabilities().split_inbox(), sql!("service/writes/replay/came_out_inbox.sql"))
         }
-        WorkTable::Inbox => sql!("service/writes/replay/came_out_inbox.sql"),
         WorkTable::Perspective => sql!("service/writes/replay/came_out_perspective.sql"),
     };
     let (mut letters, mut times, mut positions) = (Vec::new(), Vec::new(), Vec::new());

@@ -1,22 +1,26 @@
--- needs: wh_inbox.status, wh_dead_letters
--- lacks: wh_inbox_state
--- Like came_out_outbox.sql, for the inbox, whose positions the service assigns.
+-- needs: wh_inbox, wh_dead_letters
+-- with: service/shapes/inbox_*.sql
+-- Like came_out_outbox.sql, for the inbox, whose positions the service assigns. It reads a row and its state apart,
+-- because it also checks that the two agree.
 -- $1 dead letters  $2 the time that each message gets  $3 no positions
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE
         WHEN w.message_id IS NULL THEN 'its message is not in the inbox'
-        WHEN w.stream_id IS DISTINCT FROM nullif(d.stream_id, '00000000-0000-0000-0000-000000000000') THEN 'stream_id'
+        WHEN s.message_id IS NULL THEN 'its row in wh_inbox_state is missing'
+        WHEN w.stream_id IS DISTINCT FROM nullif(d.stream_id, '00000000-0000-0000-0000-000000000000')
+            OR s.stream_id IS DISTINCT FROM w.stream_id THEN 'stream_id'
         WHEN w.message_type <> d.message_type THEN 'message_type'
         WHEN w.event_data <> d.envelope -> 'event_data' THEN 'event_data'
         WHEN w.metadata <> d.envelope -> 'metadata' THEN 'metadata'
-        WHEN w.instance_id IS NOT NULL OR w.processed_at IS NOT NULL THEN 'somebody works on it'
-        WHEN w.scheduled_for > now() THEN 'scheduled_for'
-        WHEN w.attempts <> 0 THEN 'attempts'
-        WHEN w.received_at <> item.placed_at THEN 'received_at'
+        WHEN s.instance_id IS NOT NULL OR s.processed_at IS NOT NULL THEN 'somebody works on it'
+        WHEN s.scheduled_for > now() THEN 'scheduled_for'
+        WHEN s.attempts <> 0 THEN 'attempts'
+        WHEN w.received_at <> item.placed_at OR s.received_at <> item.placed_at THEN 'received_at'
     END AS wrong
     FROM unnest($1::uuid[], $2::timestamptz[], $3::bigint[]) AS item (dead_letter_id, placed_at, position)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
     LEFT JOIN LATERAL (SELECT * FROM wh_inbox AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
+    LEFT JOIN LATERAL (SELECT * FROM inbox_states AS s WHERE s.message_id = d.source_id OFFSET 0) AS s ON true
 ) AS found
 WHERE found.wrong IS NOT NULL
