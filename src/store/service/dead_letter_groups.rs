@@ -139,14 +139,14 @@ pub async fn groups(
     let types = if only_passing { None } else { types_that_pass(tx, filter, &admitted).await? };
     let narrowed = types.is_some();
     let mut generations: BTreeMap<String, Instant> = BTreeMap::new();
+    let sql = on_dead_letters!("service/dead_letters/firsts.sql");
     let firsts = if only_passing {
         parts::leave_out(tx, "which errors are new");
-        let sql = on_dead_letters!("service/dead_letters/firsts_passing.sql");
-        filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx)).bind(ERROR_TEXT)
+        filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
     } else {
-        statement(sql!("service/dead_letters/firsts.sql")).bind(ERROR_TEXT).bind(types)
+        filters::dead_letters(sql, &DeadLetterFilter::default(), &Admitted::ANY, FilterContext::by(tx))
     };
-    tx.each("look at the errors", firsts, |row: TextRow| {
+    tx.each("look at the errors", firsts.bind(ERROR_TEXT).bind(types), |row: TextRow| {
         let first = generations.entry(row.generation.clone()).or_insert(row.first_at);
         *first = row.first_at.min(*first);
         let found = row.text.as_deref().and_then(signature);

@@ -19,7 +19,7 @@ use crate::domain::order::TimeOrder;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{Decoded, ReadTx, Unreadable, read_each, statement};
+use crate::store::postgres::read::{Decoded, ReadTx, Statement, Unreadable, read_each, statement};
 
 /// How many characters of the error text a list reads. This is enough for the error signature too.
 pub(in crate::store) const ERROR_TEXT: i32 = 4_000;
@@ -118,16 +118,28 @@ pub struct LetterMatches {
 pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, LetterMatches>> {
     tx.capabilities().require_dead_letters()?;
     let mut named: BTreeMap<Uuid, LetterMatches> = BTreeMap::new();
-    let by_id = statement(sql!("service/dead_letters/by_id.sql")).bind(ids.to_vec()).bind(ERROR_TEXT);
-    add_named(&mut named, tx.keyed("find the dead letters", DEAD_LETTER, by_id).await?);
+    add_named(
+        &mut named,
+        tx.keyed("find the dead letters", DEAD_LETTER, by_id(ids.to_vec(), Ids::DeadLetters)).await?,
+    );
     let messages: Vec<Uuid> = ids.iter().copied().filter(|id| !named.contains_key(id)).collect();
     if !messages.is_empty() {
-        let by_message =
-            statement(sql!("service/dead_letters/by_message_id.sql")).bind(messages).bind(ERROR_TEXT);
+        let by_message = by_id(messages, Ids::Messages);
         let found = tx.keyed("find the dead letters of the messages", DEAD_LETTER, by_message).await?;
         add_named(&mut named, found);
     }
     Ok(named)
+}
+
+/// What the ids of a lookup name.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Ids {
+    DeadLetters,
+    Messages,
+}
+
+pub(super) fn by_id(ids: Vec<Uuid>, of: Ids) -> Statement<'static> {
+    statement(sql!("service/dead_letters/by_id.sql")).bind(ids).bind(ERROR_TEXT).bind(of == Ids::Messages)
 }
 
 fn add_named(

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use super::super::dead_letters::{self, Ids};
 use super::super::filters::{self, FilterContext, on_dead_letters, on_events, on_inbox};
 use super::super::judged::Admitted;
 use super::super::work_rows::RowKey;
@@ -123,7 +124,7 @@ async fn complete(tx: &mut ReadTx<'_>, placed: Vec<PositionRow>) -> Result<Vec<E
         surrounded(tx, &ids, None).await?.into_iter().collect();
     let mut letters: BTreeMap<Uuid, Decoded<DeadLetter>> = BTreeMap::new();
     if !dead.is_empty() {
-        let find = statement(sql!("service/streams/dead_letters_by_id.sql")).bind(dead);
+        let find = dead_letters::by_id(dead, Ids::DeadLetters);
         let found = tx.keyed::<LetterKey, _>("look at the dead letters", "dead_letter_id", find).await?;
         letters.extend(found.into_iter().map(|(key, letter)| (key.dead_letter_id, letter)));
     }
