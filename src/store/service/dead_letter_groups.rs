@@ -144,7 +144,7 @@ pub async fn groups(
         parts::leave_out(tx, "which errors are new");
         filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
     } else {
-        filters::dead_letters(sql, &DeadLetterFilter::default(), &Admitted::ANY, FilterContext::by(tx))
+        filters::unfiltered(sql, tx)
     };
     tx.each("look at the errors", firsts.bind(ERROR_TEXT).bind(types), |row: TextRow| {
         let first = generations.entry(row.generation.clone()).or_insert(row.first_at);

@@ -145,6 +145,11 @@ pub(in crate::store) fn dead_letters(
         .bind(admitted.0.clone())
 }
 
+/// Like [`dead_letters`], with a filter that every dead letter passes.
+pub(super) fn unfiltered(sql: &'static str, tx: &ReadTx<'_>) -> Statement<'static> {
+    dead_letters(sql, &DeadLetterFilter::default(), &Admitted::ANY, FilterContext::by(tx))
+}
+
 /// Like [`dead_letters`], for work rows. `now` is the server's clock.
 pub(in crate::store) fn work_rows(
     sql: &'static str,

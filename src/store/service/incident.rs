@@ -2,7 +2,7 @@
 
 use sqlx::FromRow;
 
-use super::filters::on_inbox;
+use super::filters::{self, on_dead_letters, on_inbox};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::window::{Series, Window};
 use crate::error::Result;
@@ -79,8 +79,8 @@ pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> 
 /// Up to `limit` tenants and as many customers, those with the most dead letters first.
 pub async fn affected(tx: &mut ReadTx<'_>, window: &Window, limit: i64) -> Result<Vec<Affected>> {
     tx.capabilities().require_dead_letters()?;
-    let count =
-        statement(sql!("service/incident/affected.sql")).bind(window.since).bind(window.until).bind(limit);
+    let sql = on_dead_letters!("service/dead_letters/scoped.sql", "service/incident/affected.sql");
+    let count = filters::unfiltered(sql, tx).bind(window.since).bind(window.until).bind(limit);
     tx.rows("count the dead letters by customer", count).await
 }
 

@@ -14,6 +14,8 @@ use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
 
+const TENANTS: &str = on_dead_letters!("service/dead_letters/scoped.sql", "service/dead_letters/tenants.sql");
+
 #[derive(FromRow)]
 struct Row {
     id: Option<Uuid>,
@@ -32,8 +34,8 @@ pub async fn count(
     tx.capabilities().require_dead_letters()?;
     parts::narrow_dead_letters(tx, filter).await?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    let sql = on_dead_letters!("service/dead_letters/tenants.sql");
-    let count = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx)).bind(None::<Vec<Uuid>>);
+    let count =
+        filters::dead_letters(TENANTS, filter, &admitted, FilterContext::by(tx)).bind(None::<Vec<Uuid>>);
     tx.each("count the dead letters by tenant", count, |row: Row| {
         let Row { tenant: key, count, oldest, newest, .. } = row;
         take(Group { key, count, oldest, newest, ..Group::default() });
@@ -47,7 +49,7 @@ pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, 
         return Ok(BTreeMap::new());
     }
     let doing = "look for the tenants";
-    let look = Inline::new(on_dead_letters!("service/dead_letters/tenants.sql")).nulls(17).ids(letters);
+    let look = Inline::new(TENANTS).nulls(17).ids(letters);
     let [rows] = tx.batch(doing, [look]).await?;
     let rows: Vec<Row> = read(doing, &rows)?;
     Ok(rows.into_iter().filter_map(|row| row.id.zip(row.tenant)).collect())
