@@ -3,7 +3,7 @@
 /// What a change needs before it may run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Approval {
-    /// `--yes` was given, or nothing would change.
+    /// `--yes` was given, or a person is at the terminal and nothing would change.
     Given,
     /// An answer at the prompt.
     Ask,

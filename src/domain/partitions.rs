@@ -3,7 +3,8 @@
 /// The service's default.
 const USUAL: i32 = 10_000;
 
-/// Finds the partition count that fits all `(hash, partition)` pairs, if any. Without pairs it is the default.
+/// Finds a partition count that fits all `(hash, partition)` pairs. The default wins if it fits. Any other count needs
+/// at least five pairs.
 pub fn count(streams: &[(i32, i32)]) -> Option<i32> {
     let fits = |count: i32| streams.iter().all(|(hash, partition)| hash % count == *partition);
     if fits(USUAL) {

@@ -96,7 +96,7 @@ pub struct Connection {
     pub fleet: Option<String>,
     /// `--database-url`, where it holds no password.
     pub url: Option<String>,
-    /// Whether a URL with a password was given, which a reader has to fill in again.
+    /// Whether `--database-url` was given. If `url` is `None` because of a password, a placeholder is printed instead.
     pub secret_url: bool,
     /// `--schema`.
     pub schemas: Vec<String>,

@@ -17,7 +17,7 @@ pub const REDACTED: &str = "[redacted]";
 /// The names that are sensitive unless configured otherwise.
 pub const DEFAULT_KEYS: [&str; 7] = ["password", "token", "secret", "authorization", "ssn", "card", "email"];
 
-/// The maximum depth of JSON embedded in strings. Anything deeper is redacted whole.
+/// The maximum depth of JSON embedded in strings. Deeper text is redacted whole if it mentions a sensitive key.
 const MAX_EMBEDDED: usize = 8;
 
 #[derive(Clone, Copy, Default)]

@@ -84,11 +84,12 @@ numbered!(RecoveryStatus, RECOVERY_NAMES);
 impl RecoveryStatus {
     /// 0: waits for the service's recovery.
     pub const PENDING: Self = Self(0);
-    /// 1: a recovery began and did not end; no function takes such a row.
+    /// 1: before era E, a recovery began and did not end. From era E on, this is also the normal state while the
+    /// message waits in its queue (facts §6.31).
     pub const RECOVERING: Self = Self(1);
     /// 2: held for review.
     pub const HELD: Self = Self(2);
-    /// 3: back in a work table.
+    /// 3: put back into a work table or, from era E on, handled there.
     pub const RECOVERED: Self = Self(3);
     /// 4: given up for good.
     pub const GIVEN_UP: Self = Self(4);

@@ -5,7 +5,7 @@ use std::io::{self, BufRead, Read};
 use super::unicode::{MARK, SAVE_AS};
 use crate::error::{Error, Result};
 
-/// The maximum record size in bytes. A longer record must have an unclosed quote.
+/// A record whose quotes are still open after this many bytes is rejected, because a closing quote must be missing.
 const MAX_RECORD_BYTES: usize = 256 * 1024 * 1024;
 
 /// A reader that skips empty lines.

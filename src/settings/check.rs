@@ -146,7 +146,7 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
     findings
 }
 
-/// Checks every profile. Only the active profile's `url_command` is run.
+/// Checks the URL of every profile. It runs no `url_command`; resolving the settings does that for the active profile.
 fn check_profiles(flags: &SettingsFlags, configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let Some(shown) = configuration.shown.clone() else { return findings };

@@ -170,7 +170,7 @@ fn read(path: &Path, shown: &str) -> Result<Option<String>> {
 
 type FindProblems = fn(&DeTable<'_>, &mut Vec<Fault>);
 
-/// Parses the text; if that fails, goes through it key by key to find everything that is wrong.
+/// Parses the text. `find` first checks it key by key, so that every problem is reported rather than only the first.
 fn parse<T: for<'de> Deserialize<'de>>(
     text: &str,
     shown: &str,

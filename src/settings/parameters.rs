@@ -74,7 +74,7 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     used("servicefile", "PGSERVICEFILE"),
     used("target_session_attrs", "PGTARGETSESSIONATTRS"),
     used("load_balance_hosts", "PGLOADBALANCEHOSTS"),
-    // `channel_binding.rs` rejects this and suggests an alternative.
+    // `channel_binding.rs` rejects every value but `disable` and `prefer`, and suggests an alternative.
     used("channel_binding", "PGCHANNELBINDING"),
     // The session calls itself whizbang-cli, speaks UTF-8, and is short: these change nothing that matters.
     ignored("application_name", Some("PGAPPNAME")),

@@ -110,7 +110,7 @@ fn host_of(host: &Host) -> String {
     }
 }
 
-/// Splits at the first colon that no backslash precedes.
+/// Splits at the first unescaped colon.
 fn split_field(text: &str) -> Option<(&str, &str)> {
     let mut escaped = false;
     for (at, character) in text.char_indices() {

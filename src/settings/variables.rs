@@ -1,4 +1,5 @@
-//! Every environment variable that the program reads. The list is used for documentation and validation.
+//! The environment variables that are documented and validated. A few others are read too, such as `WHIZBANG_NOW`,
+//! `TERM` and `PATH`.
 
 #[derive(Clone, Copy, Debug)]
 pub struct Variable {

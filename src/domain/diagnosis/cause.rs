@@ -42,7 +42,7 @@ pub enum Cause {
     },
     /// It waits for the coalesce worker, as it should.
     Coalescing(String),
-    /// No claim will ever take it, or none will ever finish it.
+    /// No claim can take or finish the row. This is permanent, unless the reason is a locked or rewinding cursor.
     NeverClaimable(NeverClaimable),
     /// Finished, still in the table, and scheduled for later: it blocks its projection (facts §4).
     FinishedButScheduled(Instant),

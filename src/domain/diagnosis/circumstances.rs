@@ -21,7 +21,8 @@ pub struct Circumstances {
     /// The server's clock, which the service uses too.
     pub now: Option<Instant>,
     pub instances: Vec<InstanceFacts>,
-    /// Live instances that hold an unexpired stream lease. Only fetched for a row without a stream in a split inbox.
+    /// Live instances that hold an unexpired stream lease. Only fetched for a split inbox, where they affect rows
+    /// without a stream.
     pub stream_holders: BTreeSet<Uuid>,
     /// Waiting inbox rows that nobody claims, and that keep instances from claiming others; the earliest few.
     pub hogs: Vec<Uuid>,

@@ -208,7 +208,8 @@ fn holds_back(cause: &Cause) -> bool {
     matches!(cause, Cause::AwaitsSequence { .. })
 }
 
-/// Picks the subject of a lane without a head: the first row that needs attention, else the first row.
+/// Picks the subject of a lane without a head: the first stalled row, else the first that needs attention, else the
+/// first row.
 fn troubled(explained: &[(RowFacts, Cause)]) -> Option<usize> {
     explained
         .iter()

@@ -145,7 +145,7 @@ impl RemedyInputs<'_> {
         }
     }
 
-    /// Whether the row can never finish, whatever is done to its lease and schedule.
+    /// Whether changing the row's lease or schedule cannot help, because something else holds it up.
     fn hopeless(&self) -> bool {
         match self.cause {
             Cause::NeverClaimable(never) => {

@@ -64,7 +64,7 @@ const GRPC: [(&str, u16); 13] = [
 /// How many characters before a number are examined.
 const BEFORE: usize = 40;
 
-/// Finds a status from 400 to 599 in the innermost exception that has one, else in any line but a stack frame.
+/// Finds a status from 400 to 599 in the exception messages, innermost first. Stack frames are not searched.
 ///
 /// A number only counts after words such as `status code`, or before its reason phrase.
 pub(super) fn status(text: &str) -> Option<u16> {

@@ -2,7 +2,7 @@
 
 use super::{REDACTED, Redactor};
 
-/// Options that take a connection URL or DSN. A DSN that cannot be parsed is redacted whole.
+/// Options that take a connection URL or DSN.
 const ADDRESS_OPTIONS: [&str; 2] = ["--database-url", "--url"];
 /// URL parameters that often contain `@`. Anywhere else, `@` is assumed to end a password.
 const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application_name"];

@@ -74,7 +74,7 @@ pub struct Details {
     pub saved_is_event: Option<bool>,
     /// Its body has the hops of the message, which tell its scope, source and priority (facts §3.6).
     pub has_hops: bool,
-    /// It was recovered before.
+    /// A recovery of this dead letter was started before, whether or not it finished.
     pub tried: bool,
     /// Redeliveries seen, where the schema counts them (facts §1.12).
     pub observations: Option<i32>,

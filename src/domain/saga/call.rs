@@ -112,7 +112,8 @@ impl Answer {
         }
     }
 
-    /// Parses a command's output: a JSON object whose `durable` is true, false or null. Also returns the other fields.
+    /// Parses a command's output: a JSON object whose `durable` is true, false or null. Also returns the whole object
+    /// if it is valid.
     pub fn of_json(text: &str) -> (Self, Option<Value>) {
         let unknown = |why: &str| (Self::Unknown(why.to_owned()), None);
         let Ok(value) = serde_json::from_str::<Value>(text) else {

@@ -26,7 +26,7 @@ pub enum Difference {
     Missing,
     /// The entry belongs to no saga.
     Orphan,
-    /// Captured more than once, and the total is too high.
+    /// The total differs from the saga's, and there is more than one capture.
     Double,
     /// The amount or the currency differs.
     AmountDiffers,

@@ -15,11 +15,11 @@ pub struct Tally {
     took: Vec<u64>,
     /// Stuck past their deadline or SLA.
     pub late: i64,
-    /// Running sagas that may or may not be late.
+    /// Unfinished sagas with too little data to tell whether they are late.
     pub late_unknown: i64,
     /// Finished sagas with an unknown duration.
     pub untimed: i64,
-    /// The money in running sagas, by currency; `None` where the row names none.
+    /// The money in unfinished sagas, by currency. The key is `None` for rows without a currency.
     pub at_risk: BTreeMap<Option<String>, Money>,
 }
 

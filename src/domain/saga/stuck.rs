@@ -13,7 +13,7 @@ pub enum Test {
     Age,
     /// Without progress for too long.
     Progress,
-    /// In a dead-end state.
+    /// The saga is in a dead-end state, or its compensation failed.
     State,
 }
 

@@ -5,7 +5,7 @@
 /// How many characters of a message are read, and how many are kept.
 const LOOKED_AT: usize = 4_096;
 const KEPT: usize = 400;
-/// A run of at least this many letters and digits counts as an id.
+/// A run of at least this many letters and digits counts as an id, if it has three digits or more.
 const ID_LENGTH: usize = 16;
 
 const PAIRS: [(char, char); 6] = [('\'', '\''), ('"', '"'), ('`', '`'), ('“', '”'), ('‘', '’'), ('«', '»')];
@@ -65,8 +65,8 @@ fn is_delimiter(c: char) -> bool {
         || PAIRS.iter().any(|(open, close)| *open == c || *close == c)
 }
 
-/// Finds the end of a word. An address runs to the next whitespace, because it may contain `=` and `;`. Commas between
-/// digits and inner apostrophes do not end a word.
+/// Finds the end of a word. A URL runs to the next white space, quote or closing bracket, because it may contain `=`
+/// and `;`. Commas between digits and inner apostrophes do not end a word.
 fn end_of_word(chars: &[char], start: usize) -> usize {
     let mut end = start;
     let mut address = false;

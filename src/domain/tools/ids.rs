@@ -1,4 +1,4 @@
-//! Identifiers as distinct types, so that a dead letter id cannot be passed as a message id.
+//! Parses UUIDs as people write them, reads the time in a UUIDv7, and defines a type for each kind of id.
 
 use std::fmt;
 use std::str::FromStr;

@@ -11,7 +11,7 @@ pub(in crate::domain) struct Names {
     pub(in crate::domain) what: &'static str,
     /// The prefix for unnamed numbers: `reason` gives `reason-42`.
     pub(in crate::domain) prefix: &'static str,
-    /// Each number with the service's name for it, in kebab-case.
+    /// Each number with its name in kebab-case.
     pub(in crate::domain) entries: &'static [(i32, &'static str)],
 }
 
@@ -65,7 +65,7 @@ macro_rules! numbered {
                 Self(number)
             }
 
-            /// Every name, in the order of the numbers.
+            /// Every name, in the order in which they are listed.
             #[allow(dead_code, reason = "not every one of them is the value of a flag")]
             pub fn names() -> impl Iterator<Item = &'static str> {
                 $names.entries.iter().map(|entry| entry.1)

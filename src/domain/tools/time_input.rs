@@ -110,8 +110,8 @@ impl TypedTime {
             Self::At(time) => time,
             Self::Ahead(duration) => now.saturating_add(duration),
             Self::Ago(duration) => now.saturating_sub(duration),
-            // Where clocks are set back, an hour comes twice and the first is meant. Where they are set forward, a
-            // skipped time is read as if they had not been.
+            // When clocks go back, an hour occurs twice and the first is used. A time that is skipped when they go
+            // forward is read as UTC.
             Self::Local(day, time) => {
                 let local = on_day(day, time, now).unwrap_or_default();
                 let moment = Local.from_local_datetime(&local).earliest();

@@ -44,7 +44,8 @@ impl MessageTrace {
         next
     }
 
-    /// Suggests a command that replays the message, frees it or explains its wait. `None` if the message is finished.
+    /// Suggests a command that replays the message, frees it or explains its wait. Returns `None` if the message is
+    /// finished or the service has already put it back.
     pub fn next_command(&self, service: &str) -> Option<String> {
         let line = |command: Command, what: &str| Some(format!("next: {} {what}", command.of(service)));
         if let Some(row) = self.work.iter().find(|row| row.processed_at.is_none()) {

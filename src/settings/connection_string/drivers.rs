@@ -83,7 +83,7 @@ const IGNORED: &[&str] = &[
     "tcpkeepaliveinterval",
     "tcpkeepalivetime",
     "timezone",
-    // This turns off verification for sslmode=require, which does not verify anyway.
+    // In Npgsql this turns off verification, so ignoring it never weakens the connection.
     "trustservercertificate",
     "writebuffersize",
     "writecoalescingbufferthresholdbytes",

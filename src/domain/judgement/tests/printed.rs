@@ -87,7 +87,7 @@ fn printed_errors_get_the_expected_verdicts() {
         .iter()
         .flat_map(|(verdict, texts)| texts.iter().map(move |text| (verdict, text)))
         .filter_map(|(verdict, text)| {
-            // All of them died after ten attempts.
+            // Each error is judged as if it had occurred ten times.
             let found = Judge::default().judge(&case(text, 10))?;
             (found.verdict != *verdict)
                 .then(|| format!("{verdict} is {} by {}: {text}", found.verdict, found.rule))
