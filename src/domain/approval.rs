@@ -5,7 +5,7 @@
 pub enum Approval {
     /// `--yes` was given, or a person is at the terminal and nothing would change.
     Given,
-    /// An answer at the prompt.
+    /// The operator has to answer a prompt.
     Ask,
     /// `--yes` is missing, and nobody can be asked.
     Missing,

@@ -32,7 +32,7 @@ pub enum Break {
 }
 
 impl Break {
-    /// Stable, kebab-case.
+    /// A stable kebab-case code for scripts.
     pub fn code(self) -> &'static str {
         match self {
             Self::Missing => "record-missing",

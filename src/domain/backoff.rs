@@ -81,8 +81,8 @@ pub enum Counter {
 
 /// How many more tries a row gets before the claim that dead-letters it, with the service's cap.
 ///
-/// The outbox worker gives up a row that it claims as attempt `cap`, the others one as attempt `cap + 1`.
-/// For [`Counter::Failures`] the same "more than cap" is assumed of the failures.
+/// The outbox worker dead-letters a row when it claims it as attempt `cap`. The other workers do so at attempt `cap +
+/// 1`. [`Counter::Failures`] is assumed to follow the same "more than cap" rule.
 pub fn tries_left(table: WorkTable, counter: Counter, count: i32, cap: i32) -> i64 {
     (last_try(table, counter, cap) - i64::from(count)).max(0)
 }
@@ -156,13 +156,13 @@ mod tests {
     #[test]
     fn death_comes_after_the_remaining_delays() {
         let dies = |table, count, scheduled| dies_in(table, Counter::Attempts, count, 10, scheduled, NOW);
-        // At the cap the next claim ends it, at once or when it is due.
+        // At the cap, the next claim dead-letters the row as soon as it is due.
         assert_eq!(dies(WorkTable::Inbox, 10, None), Some(secs(0)));
         assert_eq!(dies(WorkTable::Inbox, 10, Some(NOW.saturating_add(secs(100)))), Some(secs(100)));
-        // Claimed as the 10th attempt, fails, waits five minutes, the 11th claim ends it.
+        // The 10th attempt fails, the row waits five minutes, and the 11th claim dead-letters it.
         assert_eq!(dies(WorkTable::Inbox, 9, None), Some(secs(300)));
         assert_eq!(dies(WorkTable::Outbox, 9, None), Some(secs(0)));
-        // From the first: attempts 1, 2, 3 wait 60, 120, 240 s, attempts 4 to 9 five minutes each.
+        // For a new row, attempts 1, 2 and 3 wait 60, 120 and 240 s, and attempts 4 to 9 wait five minutes each.
         assert_eq!(dies(WorkTable::Outbox, 0, None), Some(secs(60 + 120 + 240 + 6 * 300)));
         assert_eq!(dies(WorkTable::Outbox, 0, Some(NOW.saturating_sub(secs(50)))), Some(secs(2_220)));
         assert_eq!(dies(WorkTable::Outbox, 3, Some(Instant::Infinity)), None);

@@ -1,5 +1,5 @@
-//! The service's canary campaigns (facts §1.11): after a deploy it tries out a few of the dead letters that it holds for one
-//! error, and releases the rest in waves when these succeed.
+//! The service's canary campaigns (facts §1.11): after a deploy it tries out a few of the dead letters that it holds
+//! for one error, and releases the rest in waves when these succeed.
 
 use super::printed::command;
 use super::tools::instant::Instant;

@@ -6,23 +6,23 @@ use uuid::Uuid;
 /// What an operation does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Action {
-    /// Work row to dead letter.
+    /// Moves a work row to the dead letters.
     Promote,
-    /// `scheduled_for` = infinity or a far time.
+    /// Sets `scheduled_for` to infinity or to a distant time.
     Park,
-    /// Back to the schedule from before a park.
+    /// Restores the schedule that a row had before it was parked.
     Unpark,
-    /// Claimable now or at a time.
+    /// Lets a row run now or at a given time.
     Retry,
     /// Clears a dead lease.
     Release,
-    /// Dead letter to work row.
+    /// Puts a dead letter's message back into its work table.
     Replay,
     /// Keeps a dead letter from the service's own recovery.
     Hold,
     /// Lets the service recover a dead letter by itself again.
     Unhold,
-    /// Settles a dead letter for good.
+    /// Marks a dead letter as given up, so that it is never retried.
     GiveUp,
     /// Asks the service to recover a dead letter by itself.
     RetryByService,
@@ -38,7 +38,7 @@ pub enum Action {
     Restore,
     /// Puts a dead letter's message into its work table with another body, as a new message.
     Edit,
-    /// Puts dead letters into their table from a copy.
+    /// Inserts dead letters from a file.
     Import,
     /// Marks findings as resolved.
     Resolve,
@@ -204,7 +204,7 @@ impl Action {
 /// A reason not to change an item, which is then refused unless the operator gave `flag`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Objection {
-    /// Stable, kebab-case.
+    /// A stable kebab-case code for scripts.
     pub code: &'static str,
     /// Why, as a lower-case fragment.
     pub message: String,
@@ -387,7 +387,7 @@ impl Tally {
         self.done + self.skipped + self.failed + self.pending
     }
 
-    /// As the fields of `summary`.
+    /// The totals as fields of a report's `summary`.
     pub fn fields(&self) -> Vec<(&'static str, Value)> {
         vec![
             ("matched", json!(self.matched())),

@@ -24,7 +24,7 @@ pub enum State {
 }
 
 impl State {
-    /// Every state, the best first.
+    /// Every state, from least to most severe.
     pub const ALL: [Self; 4] = [Self::Ok, Self::Warning, Self::Unknown, Self::Critical];
 
     /// The spelling of the guidelines: `WARNING`.

@@ -1,6 +1,6 @@
-//! What ties the messages of one request together.
+//! Finds the correlation and trace ids that link the messages of one request.
 //!
-//! It is not known where a service keeps this, so any key with a fitting name counts, in metadata or hops.
+//! We do not know where a service stores them, so any key with a matching name counts, in metadata or hops.
 
 use serde_json::Value;
 

@@ -7,12 +7,11 @@ use super::status::{Disposition, RecoveryStatus};
 use super::tables::SourceTable;
 use super::tools::instant::Instant;
 
-/// A row of wh_dead_letters, without its body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetter {
     /// A UUIDv7.
     pub dead_letter_id: Uuid,
-    /// The stored text: `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`.
+    /// The text as stored, usually `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`.
     pub source_table: String,
     /// The message id; event_work_id for a perspective event.
     pub source_id: Uuid,
@@ -26,7 +25,7 @@ pub struct DeadLetter {
     pub failure_reason: FailureReason,
     /// Truncated to a few kilobytes.
     pub error_text: Option<String>,
-    /// Attempts when it died.
+    /// The number of attempts when the message was dead-lettered.
     pub attempts: i32,
     pub dead_lettered_at: Instant,
     /// The instance that moved the message, or `None` if an operator did.
@@ -36,7 +35,7 @@ pub struct DeadLetter {
     /// When the service will recover it. `None` means immediately.
     pub next_recovery_at: Option<Instant>,
     pub recovered_at: Option<Instant>,
-    /// Build of the service that it died under.
+    /// The build of the service that was running when the message was dead-lettered.
     pub generation: String,
     pub disposition: Disposition,
     /// The service's own fingerprint of the error.
@@ -102,11 +101,12 @@ impl Next {
             // The message is queued and will run, whatever the disposition.
             (RecoveryStatus::RECOVERING, _) if rules.follows_message => Self::InQueue,
             (_, Disposition::HOLD_INDEFINITELY) => Self::Held,
-            // The sweep releases it, and then fetch still passes over it (facts §6.8).
+            // The sweep releases it, but the service's fetch still skips it (facts §6.8).
             (_, Disposition::MARK_PERMANENTLY_FAILED) => Self::GivenUp,
             (RecoveryStatus::HELD, _) if rules.sweep_keeps_held => Self::HeldUntilCampaign,
             (RecoveryStatus::HELD, _) => Self::HeldUntilDeploy,
-            // A service that does not know the table either cannot recover it (facts §3.1); a newer one may.
+            // If the service does not know this table, it cannot recover the message (facts §3.1). A newer service may
+            // know it.
             _ if SourceTable::from_wh_name(source_table).is_none() => Self::Unknown,
             (RecoveryStatus::PENDING, _) => Self::Service(next_recovery_at),
             (RecoveryStatus::RECOVERING, _) => Self::Interrupted,

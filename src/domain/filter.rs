@@ -20,7 +20,7 @@ use super::tools::json_path::WhereClause;
 #[derive(Clone, Debug, Default)]
 pub struct MessageFilter {
     pub failure_reasons: Vec<FailureReason>,
-    /// Their message type; a perspective event in its work table has none, so its perspective's name stands in.
+    /// A perspective event has no type in its work table, so its perspective's name is matched instead.
     pub message_types: Vec<Glob>,
     pub destinations: Vec<Glob>,
     pub perspectives: Vec<Glob>,
@@ -35,7 +35,7 @@ pub struct MessageFilter {
     pub error_matches: Vec<String>,
     /// Compared with `failures` instead for projections that have that column.
     pub attempts: Attempts,
-    /// Never claimed at all.
+    /// Only rows that were never claimed.
     pub never_attempted: bool,
     /// Compared with the time a row was dead-lettered or stored.
     pub older_than: Option<Bound>,
@@ -87,7 +87,7 @@ impl MessageFilter {
         Self { error_contains: Vec::new(), error_matches: Vec::new(), conditions: Vec::new(), ..self.clone() }
     }
 
-    /// Says how local times were understood; nothing before they are resolved.
+    /// Says how local times were interpreted. Empty until the bounds are resolved.
     pub fn local_times(&self) -> Vec<String> {
         [&self.older_than, &self.newer_than]
             .into_iter()
@@ -120,7 +120,7 @@ pub struct DeadLetterFilter {
     pub messages: MessageFilter,
     pub tables: Vec<SourceTable>,
     pub statuses: Vec<RecoveryStatus>,
-    /// The build of the service that they died under.
+    /// The builds of the service under which the messages were dead-lettered.
     pub generations: Vec<String>,
 }
 

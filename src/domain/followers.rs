@@ -12,13 +12,13 @@ pub struct QueuedRow {
     /// The message id; event_work_id for a perspective event.
     pub message_id: Uuid,
     pub stream_id: Uuid,
-    /// The perspective, whose rows do not wait for those of another one.
+    /// Rows of different perspectives do not wait for each other.
     pub perspective_name: Option<String>,
     /// Its place in the line; rows that share one do not wait for each other.
     pub place: i64,
-    /// Not finished.
+    /// The row is not finished.
     pub waiting: bool,
-    /// Keeps later rows from being claimed.
+    /// The row keeps later rows from being claimed.
     pub blocks: bool,
     /// When the row stops blocking, going by its schedule and lease.
     pub until: Option<Instant>,
@@ -46,7 +46,7 @@ pub struct RowsBehind {
     pub rest: Option<RemainingRows>,
 }
 
-/// Rows that go on blocking the line, or wait for their own time, after another row has left it.
+/// The rows that still block the queue, or wait for their own schedule, once another row has left it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RemainingRows {
     pub rows: u64,

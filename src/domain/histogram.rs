@@ -33,11 +33,11 @@ pub struct Histogram {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// The one with the most rows; among equals, by key.
+    /// The largest group comes first. Ties are sorted by key.
     MostFirst,
-    /// The smallest key, read as a number.
+    /// The smallest key comes first. Keys are compared as numbers.
     Ascending,
-    /// The greatest key, read as a number.
+    /// The greatest key comes first. Keys are compared as numbers.
     Descending,
 }
 
@@ -112,7 +112,7 @@ pub fn ahead_bounds(now: Instant) -> Vec<Instant> {
     AGES.iter().map(|(seconds, _)| now.saturating_add(Duration::from_secs(*seconds))).collect()
 }
 
-/// The name of the group between two [`ahead_bounds`], the soonest being 0.
+/// Names a bucket of [`ahead_bounds`]. Bucket 0 is the soonest.
 pub fn ahead_name(bucket: usize) -> &'static str {
     AGES.get(bucket).map_or(OLDEST, |(_, name)| name)
 }

@@ -1,4 +1,5 @@
-//! A dead letter in full: one incarnation of its message, and what the service's policy does with it.
+//! A dead letter with all its details, and what the service will do with it. An incarnation is one failure of a
+//! message, which may be dead-lettered several times.
 
 use uuid::Uuid;
 
@@ -23,9 +24,9 @@ pub struct Incarnation {
     pub operator_actor: Option<String>,
     /// The event that a projection's dead letter is about.
     pub event_id: Option<Uuid>,
-    /// The schedule of which it is an at-most-once occurrence (facts §1.13).
+    /// The schedule's id, if this is a scheduled message that must run only once (facts §1.13).
     pub at_most_once: Option<String>,
-    /// Bytes that its envelope takes on disk.
+    /// The size of its envelope on disk.
     pub body_bytes: i64,
     /// The id of its stack, where the schema keeps stacks (facts §1.11).
     pub stack_id: Option<String>,

@@ -1,6 +1,5 @@
 //! The indexes that our queries need, and whether existing indexes cover them.
 
-/// An existing index.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Index {
     /// Its table, without the schema.
@@ -11,7 +10,6 @@ pub struct Index {
     pub predicate: Option<String>,
 }
 
-/// A recommended index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecommendedIndex {
     /// Its table, without the schema.
@@ -99,8 +97,8 @@ impl RecommendedIndex {
             }
     }
 
-    /// The statement that creates it without stopping the service. `relation` is the table with its
-    /// schema, quoted.
+    /// The statement that creates the index without stopping the service. `relation` is the quoted, schema-qualified
+    /// table name.
     pub fn statement(&self, relation: &str) -> String {
         let condition = if self.waiting { " WHERE processed_at IS NULL" } else { "" };
         format!("CREATE INDEX CONCURRENTLY ON {relation} ({}){condition};", self.columns.join(", "))

@@ -84,14 +84,14 @@ pub struct Invariant {
     pub query: Query,
     pub severity: Severity,
     pub repair: RepairPolicy,
-    /// The saga whose ids the query gives.
+    /// The kind of saga whose ids the query returns.
     pub saga: Option<String>,
     pub timeout: Option<Duration>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Query {
-    /// The service's own tables.
+    /// A built-in query on the service's own tables.
     BuiltIn(BuiltIn),
     /// A SELECT from the configuration.
     Configured(String),
@@ -134,9 +134,9 @@ pub fn bad_name(name: &str) -> Option<&'static str> {
 pub enum BuiltIn {
     /// Era D: an inbox row without a state row can never be claimed (facts §1.3).
     InboxWithoutState,
-    /// A dead letter is recovered, and its row neither waits nor ran.
+    /// A dead letter is marked as recovered, but its message is not waiting and there is no sign that it ran.
     RecoveredButNowhere,
-    /// A dead letter is in public and in the service's schema, and not settled in both (facts §0).
+    /// The same dead letter is in `public` and in the service's schema, and is still open in at least one (facts §0).
     DeadLetterInTwoPlaces,
     /// A row is leased by an instance that is gone.
     LeaseOfGoneInstance,
@@ -230,7 +230,7 @@ impl BuiltIn {
         }
     }
 
-    /// What the operator of `service` does about a violation of that key.
+    /// Suggests the command that deals with the violation `key` in `service`.
     pub fn remedy(self, key: &str, service: &str) -> String {
         let (command, effect) = match self {
             Self::InboxWithoutState => ("retry", "gives it its state row"),

@@ -1,4 +1,4 @@
-//! The way of messages through several services, as far as their rows prove it.
+//! Traces messages through several services, claiming only what their rows prove.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -22,7 +22,7 @@ pub struct Event {
     pub projections: Vec<Uuid>,
 }
 
-/// The rows that one service has of the messages.
+/// The rows that one service has for the messages.
 pub struct Evidence {
     pub service: String,
     pub dead_letter_home: String,
@@ -40,7 +40,7 @@ pub struct Evidence {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Stage {
     Made,
-    /// The service has the event, and nothing shows whether it made it.
+    /// The service has the event, but nothing shows whether it created it.
     Stored,
     Waits,
     Published,
@@ -71,14 +71,14 @@ pub struct Step {
     pub service: String,
     pub stage: Stage,
     pub message_id: Uuid,
-    /// Whether this is the message that was asked for, rather than one with its correlation.
+    /// Whether this is the requested message, rather than one that shares its correlation id.
     pub is_asked: bool,
     pub message_type: Option<String>,
     pub dead_letter_id: Option<Uuid>,
     pub detail: Option<String>,
     /// `None` where no row records it.
     pub time: Option<Instant>,
-    /// Where it stands among the others, also without a time.
+    /// The sort key. It is set even if `time` is unknown.
     position: Instant,
 }
 
@@ -174,7 +174,8 @@ impl Visit<'_> {
         self.rows.dead_letter_home == self.rows.service
     }
 
-    /// When it first died in a table. A shared dead letter does not say in which service, so it does not count.
+    /// When the message was first dead-lettered from `table`. Shared dead letters do not name their service, so they do
+    /// not count.
     fn died_in(&self, table: &str) -> Option<Instant> {
         let letters = self.rows.dead.iter().map(|row| &row.letter);
         let letters = letters.filter(|letter| letter.source_id == self.id && letter.source_table == table);
@@ -187,7 +188,7 @@ impl Visit<'_> {
         seen.chain(self.row(WorkTable::Inbox).map(|row| row.created_at)).min()
     }
 
-    /// The earliest sign that the broker had it for this service.
+    /// The earliest sign that the broker delivered the message to this service.
     fn arrived_by(&self) -> Option<Instant> {
         [self.received_at(), self.died_in("wh_inbox"), self.died_in("broker")].into_iter().flatten().min()
     }
@@ -201,7 +202,8 @@ impl Visit<'_> {
             .min()
     }
 
-    /// A receiver stores the event too, so an event counts only where a receipt would still be known, and there is none.
+    /// Whether this service may be the sender. Receivers store the event too, so a stored event only counts if the
+    /// service has no receipt although it would still remember one.
     fn may_have_sent(&self) -> bool {
         let recent = self.stored_at().is_some_and(|time| time > self.rows.now.saturating_sub(RECEIPTS_KEPT));
         self.queued_by().is_some() || (recent && self.rows.receipts.is_some() && self.arrived_by().is_none())
@@ -213,7 +215,7 @@ impl Visit<'_> {
             return None;
         }
         if self.died_in("wh_outbox") == Some(first) {
-            // A dead letter does not keep the time of its row.
+            // A dead letter does not record when its work row was created.
             return Some(self.step(Stage::Made, first).untimed());
         }
         Some(if is_sender || self.queued_by().is_some() {
@@ -244,7 +246,7 @@ impl Visit<'_> {
         })
     }
 
-    /// What holds now. No row says since when, so these steps come last.
+    /// The steps for the message's current state. No row says when that state began, so they come last.
     fn pending(&self) -> Vec<Step> {
         let mut steps = Vec::new();
         for row in self.rows.work.iter().filter(|row| row.event_id.unwrap_or(row.message_id) == self.id) {

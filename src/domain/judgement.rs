@@ -78,7 +78,7 @@ pub struct Limits {
     pub attempts: i32,
     /// How many repeats of one error make a message poison.
     pub same_error: i32,
-    /// What follows when a transient error is past its deadline: quarantine or compensate.
+    /// The verdict on a transient error after its deadline: quarantine or compensate.
     pub after_retries: Verdict,
 }
 

@@ -6,7 +6,7 @@ use super::printed::{Command, command};
 use super::tables::WorkTable;
 use super::tools::instant::Instant;
 
-/// What an id names besides dead letters.
+/// What an id can refer to, other than a dead letter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum OtherId {
     /// A work row; one id may be in two tables.
@@ -28,7 +28,7 @@ pub enum OtherId {
     },
     /// An event without a work row of its own. Projections may have rows for it.
     Event {
-        /// Perspective and event_work_id of each.
+        /// The perspective and `event_work_id` of each projection row.
         items: Vec<(String, Uuid)>,
     },
     /// A dead letter or message known from our operations. The service's rows are deleted once they are finished.
@@ -70,7 +70,7 @@ impl OtherId {
         }
     }
 
-    /// What `id` is to `service`, and what to do instead, as a sentence.
+    /// Says in one sentence what `id` refers to in `service`, and what to do instead.
     pub fn sentence(&self, id: Uuid, service: &str) -> String {
         let of = |command: Command| command.of(service);
         match self {

@@ -4,7 +4,7 @@ use std::fmt;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Fate {
-    /// It failed for good again, and nobody has put its new dead letter back.
+    /// It was dead-lettered again, and nobody has replayed the new dead letter.
     DeadAgain,
     /// The service declined to recover it: its dead letter is held or given up.
     Refused,
@@ -12,12 +12,12 @@ pub enum Fate {
     Failing,
     /// It is in its work table and not finished, or the service has not taken it yet.
     Waiting,
-    /// It ran: there is evidence.
+    /// There is evidence that it ran.
     Processed,
     /// Its row is gone and it has no new dead letter, as after a success.
     Settled,
-    /// It is gone, and may have been deleted unhandled: nobody handles its type, it was past the retention of the inbox, or
-    /// the service never settled the dead letter that it came back from.
+    /// It is gone and may have been deleted unhandled: its type has no handler, it outlived the inbox's retention, or
+    /// the service never closed the dead letter that it was recovered from.
     MaybeDeleted,
 }
 
@@ -80,7 +80,7 @@ impl fmt::Display for Fate {
 pub struct OutcomeEvidence {
     /// It has a new dead letter that nobody has replayed.
     pub dead: bool,
-    /// Set if a recovery was requested and has not happened. True if it still may.
+    /// Set if a recovery was requested and has not happened yet. The value says whether it still can.
     pub asked: Option<bool>,
     /// Its row is in the work table.
     pub is_there: bool,

@@ -84,7 +84,7 @@ const GO_ON: [&str; 3] = ["operation apply", "operation resume", "operation canc
 const WITHOUT_DATABASE: [&str; 4] = ["completions", "demo", "help", "man"];
 
 thread_local! {
-    /// The connection that printed commands use. Each database of a fleet has a thread, and so a connection, of its own.
+    /// The connection that printed commands use. It is per thread, because each database of a fleet runs in its own.
     static CONNECTION: RefCell<Connection> = RefCell::default();
 }
 
@@ -94,7 +94,7 @@ pub struct Connection {
     pub profile: Option<String>,
     /// Printed only if there is no profile.
     pub fleet: Option<String>,
-    /// `--database-url`, where it holds no password.
+    /// The value of `--database-url`, unless it contains a secret.
     pub url: Option<String>,
     /// Whether `--database-url` was given. If `url` is `None` because of a password, a placeholder is printed instead.
     pub secret_url: bool,
@@ -157,7 +157,7 @@ impl Command {
         Self { profile: profile.into().map(str::to_owned), ..self }
     }
 
-    /// Keeps a command about the whole fleet, if there is one, although one of its databases prints it.
+    /// Makes the command address the whole fleet, if there is one, rather than the database that prints it.
     #[must_use]
     pub fn in_whole_fleet(self) -> Self {
         Self { whole_fleet: true, ..self }

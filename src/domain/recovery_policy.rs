@@ -43,7 +43,7 @@ pub enum EndState {
 /// The service's default policy for one failure reason.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RecoveryPolicy {
-    /// How many recoveries it tries, counted over the incarnations of a message in one generation.
+    /// How many recoveries the service tries, counted over all dead letters of a message in one generation.
     pub max_attempts: i32,
     /// The pause between recoveries.
     pub cooldown: Duration,

@@ -24,7 +24,7 @@ const MAX_EMBEDDED: usize = 8;
 struct Place {
     /// The number of enclosing JSON strings.
     embedded: usize,
-    /// In an object about a person.
+    /// Whether the value is inside an object about a person.
     of_person: bool,
 }
 
@@ -102,7 +102,7 @@ impl Redactor {
                 }
                 count
             }
-            // Cut off, nested too deep, or almost JSON: the keys cannot be told from the values.
+            // The text is truncated, nested too deeply or not quite JSON, so its keys cannot be told from its values.
             _ if self.rules.occur_in(text) || personal::occurs_in(text) => {
                 REDACTED.clone_into(text);
                 1

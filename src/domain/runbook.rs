@@ -10,7 +10,7 @@ use serde_json::{Map, Value};
 
 use crate::error::ExitStatus;
 
-/// A list of commands for one database, as a file gives it.
+/// A list of commands for one database, read from a file.
 #[derive(Clone, Debug)]
 pub struct Runbook {
     /// Used for the lock and in the record.
@@ -19,7 +19,7 @@ pub struct Runbook {
     pub ticket: Option<String>,
     /// Whether its changes are made without asking.
     pub yes: bool,
-    /// The steps in their order; never empty, their names distinct.
+    /// The steps in order. There is at least one, and their names are unique.
     pub steps: Vec<Step>,
 }
 
@@ -55,7 +55,7 @@ pub struct Condition {
     pub exit: BTreeSet<u8>,
     /// How many rows it reported.
     pub rows: Option<Comparison>,
-    /// Numbers of its summary.
+    /// Comparisons with numbers in the step's summary, by key.
     pub summary: BTreeMap<String, Comparison>,
 }
 

@@ -26,7 +26,7 @@ pub use self::row::{Row, Saga};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Definition {
     pub name: String,
-    /// The query that yields its sagas, a row each.
+    /// The query that returns one row per saga.
     pub query: String,
     /// The time limit of each query. `None` uses the general statement timeout.
     pub timeout: Option<Duration>,
@@ -50,7 +50,7 @@ pub struct Definition {
     pub steps: Option<String>,
     /// The steps of a saga that goes well, in order.
     pub expected_steps: Vec<String>,
-    /// The questions to its participants.
+    /// The probes that ask each participant whether its effect exists.
     pub probes: Vec<Probe>,
     /// How to repair an overdue saga. `None` uses the policy of the invariants that it violates.
     pub repair: Option<RepairPolicy>,
@@ -94,13 +94,13 @@ impl FromStr for Messages {
 pub enum Standing {
     Running,
     Compensating,
-    /// Undoing failed, and something is left to do.
+    /// The compensation failed, and work remains.
     CompensationFailed,
     Succeeded,
     Failed,
     /// Ended with an unknown outcome.
     Ended,
-    /// Neither its state nor the column `terminal` tells.
+    /// Neither the state nor the `terminal` column says whether the saga has ended.
     Unknown,
 }
 
@@ -115,7 +115,7 @@ impl Standing {
         Self::Unknown,
     ];
 
-    /// In machine formats and flags.
+    /// The name in machine formats and flags.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Running => "running",

@@ -54,8 +54,8 @@ pub fn signature(text: &str) -> Option<ErrorSignature> {
     Some(ErrorSignature(u64::from_be_bytes(first)))
 }
 
-/// The part of the signature that a person can read: type and scrubbed message on one line, at most 400 characters
-/// of the message; empty where the text says nothing. Not escaped for a terminal beyond being one line.
+/// The readable part of the signature: the type and up to 400 characters of the scrubbed message, on one line. It is
+/// empty for blank text, and is not escaped for a terminal.
 pub fn normalized(text: &str) -> String {
     headline(&Exception::parse(&window(last_error(text))))
 }
@@ -101,7 +101,7 @@ fn last_error(text: &str) -> &str {
     let separators = LAST_ERROR.into_iter().filter(|separator| text.contains(separator));
     let last = separators.filter_map(|separator| text.rfind(separator).map(|at| at + separator.len())).max();
     let rest = last.map_or(text, |at| &text[at..]);
-    // A row without an error leaves nothing behind the separator; then the worker's words are all there is.
+    // If the row had no error, nothing follows the separator, and only the worker's own text is left.
     if rest.trim().is_empty() { text } else { rest }
 }
 
@@ -114,7 +114,7 @@ fn beginning(text: &str) -> &str {
     &text[..end]
 }
 
-/// Beginning and end of a long text.
+/// Shortens a long text to its beginning and end.
 fn window(text: &str) -> std::borrow::Cow<'_, str> {
     if text.len() <= 2 * WINDOW {
         return text.into();

@@ -14,7 +14,7 @@ pub struct MessageStatus(i32);
 const BITS: [(i32, &str); 4] = [(1, "stored"), (2, "event-stored"), (4, "published"), (32_768, "failed")];
 
 impl MessageStatus {
-    /// A failure was reported. Alone it does not stop a claim.
+    /// A failure was reported. This bit alone does not stop a claim.
     pub const FAILED: Self = Self(32_768);
 
     /// Takes any bits, known or not.
@@ -112,7 +112,7 @@ numbered!(Disposition, DISPOSITION_NAMES);
 impl Disposition {
     /// 0: no operator decision.
     pub const NONE: Self = Self(0);
-    /// 1: no function reads it.
+    /// 1: the service never reads this value.
     pub const RETRY_NOW: Self = Self(1);
     /// 2: held, even across deploys.
     pub const HOLD_INDEFINITELY: Self = Self(2);

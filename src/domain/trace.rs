@@ -90,7 +90,7 @@ pub struct Cursor {
     pub processed_at: Instant,
     /// Its last error.
     pub error: Option<String>,
-    /// Flagged to go back and apply again.
+    /// The projection is flagged to rewind and apply the stream again.
     pub rewinding: bool,
 }
 
@@ -109,7 +109,7 @@ pub struct OperationItem {
     pub reason: String,
     pub ticket: Option<String>,
     pub started_at: Instant,
-    /// The dead letter that it was about or made.
+    /// The dead letter that the operation changed or created.
     pub dead_letter_id: Option<Uuid>,
     /// The operation was given this id, but found no row or failed as a whole. This does not prove that the message
     /// exists.
@@ -138,7 +138,7 @@ pub struct MessageTrace {
     pub cursors: Vec<Cursor>,
     /// Our operations on it, oldest first.
     pub operations: Vec<OperationItem>,
-    /// Instances that are alive; only looked for when a work row is leased.
+    /// The live instances. They are only fetched if a work row is leased.
     pub live: BTreeSet<Uuid>,
     pub recovery: RecoveryRules,
     /// Its work rows that could not be read, and why, as sentences.

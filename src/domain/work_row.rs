@@ -1,4 +1,4 @@
-//! A work row as every verb sees it, whatever table and era it comes from (facts §1.1 to §1.4).
+//! A work row without its body, in one form for all tables and eras (facts §1.1 to §1.4).
 
 use uuid::Uuid;
 
@@ -8,7 +8,6 @@ use super::status::MessageStatus;
 use super::tables::WorkTable;
 use super::tools::instant::Instant;
 
-/// A row of a work table, without its body.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct WorkRow {
     pub table: WorkTable,
@@ -32,7 +31,7 @@ pub struct WorkRow {
     pub failures: Option<i32>,
     /// The last error, truncated to a few kilobytes.
     pub error: Option<String>,
-    /// The reason; `None` where the table allows none.
+    /// `None` if the row stores no reason.
     pub failure_reason: Option<FailureReason>,
     /// The lease holder.
     pub instance_id: Option<Uuid>,
@@ -44,9 +43,9 @@ pub struct WorkRow {
     /// Only set in debug mode, which keeps finished rows.
     pub processed_at: Option<Instant>,
     pub partition_number: Option<i32>,
-    /// Waits for the coalesce worker (facts §1.1).
+    /// Set while the row waits to be grouped with others (facts §1.1).
     pub coalesce_group: Option<String>,
-    /// The id of the schedule of which it is an at-most-once occurrence (facts §6.10).
+    /// The schedule's id, if this is a scheduled message that must run only once (facts §6.10).
     pub at_most_once: Option<String>,
     /// Era D: an inbox row whose wh_inbox_state row is missing (facts §1.3).
     pub state_missing: bool,
@@ -63,7 +62,7 @@ impl WorkRow {
         if self.failures.is_some() { Counter::Failures } else { Counter::Attempts }
     }
 
-    /// Parked for ever.
+    /// Whether the row is parked without an end time.
     pub fn parked(&self) -> bool {
         self.scheduled_for == Some(Instant::Infinity)
     }

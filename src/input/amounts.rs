@@ -68,7 +68,7 @@ fn without_groups(whole: &str, mark: char) -> Option<String> {
     good.then(|| groups.concat())
 }
 
-/// A column of amounts, all with the same mark.
+/// A column of amounts, which must all use the same decimal mark.
 #[derive(Clone, Debug, Default)]
 pub struct Column {
     /// For each decimal mark, the first line that parses only with that mark.

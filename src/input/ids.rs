@@ -22,9 +22,9 @@ pub const OF_REPORTS: &[&str] =
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Entry<'e> {
-    /// A line as it was written, or the value of the field that names an id.
+    /// A line as it was written, or the value of an id field.
     Text(&'e str),
-    /// A row or an object that names no id.
+    /// A row or JSON value that contains no id.
     Nameless,
 }
 

@@ -18,7 +18,7 @@ pub struct Records<R> {
     bytes: Vec<u8>,
     /// The byte offset of the record.
     start: u64,
-    /// Its first line, from 1.
+    /// The record's first line, counted from 1.
     line: u64,
     lines: u64,
 }
@@ -110,7 +110,6 @@ impl<R: BufRead> Records<R> {
         text(&self.bytes)
     }
 
-    /// The name of the source, for error messages.
     pub fn name(&self) -> &str {
         &self.name
     }

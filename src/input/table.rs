@@ -95,7 +95,7 @@ impl Heading {
             .into_iter()
             .map(|name| name.unwrap_or_default().trim().to_owned())
             .collect();
-        // A spreadsheet gives each row the width of the widest.
+        // A spreadsheet pads every row to the width of the widest.
         while names.last().is_some_and(String::is_empty) {
             names.pop();
         }

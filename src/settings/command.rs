@@ -17,7 +17,7 @@ const POLL: Duration = Duration::from_millis(10);
 /// Enough for any URL or error message.
 const LONGEST_OUTPUT: u64 = 64 * 1024;
 
-/// Standard output of `sh -c command`, trimmed.
+/// Runs `sh -c command` and returns its trimmed standard output.
 pub(super) fn output(command: &str, origin: &Origin, env: &Env) -> Result<String> {
     output_within(command, origin, env, LIMIT)
 }

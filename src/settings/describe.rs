@@ -9,7 +9,7 @@ use crate::domain::scope::Scope;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SettingRow {
-    /// Name, in snake_case.
+    /// The setting's name in snake_case.
     pub key: &'static str,
     pub value: Option<String>,
     /// Where it came from, see [`super::Origin`]; `None` if there is no value.

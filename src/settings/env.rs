@@ -121,8 +121,8 @@ impl Env {
         }
     }
 
-    /// A folder of the XDG base directories: the variable if absolute (the specification ignores relative
-    /// ones), else `fallback` under the home folder.
+    /// An XDG base directory: the variable's value, or else `fallback` under the home folder. The specification says to
+    /// ignore relative paths.
     pub(super) fn xdg(&self, variable: &str, fallback: &str) -> Option<PathBuf> {
         let chosen = self.var(variable).map(PathBuf::from).filter(|path| path.is_absolute());
         chosen.or_else(|| self.home.as_ref().map(|home| home.join(fallback)))

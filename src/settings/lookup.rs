@@ -14,7 +14,7 @@ pub(super) struct Lookup<'a> {
 }
 
 impl<'a> Lookup<'a> {
-    /// Also reads the service that `string` or a variable names.
+    /// Builds the lookup. If `string` or a variable names a service, its section of the service file is read too.
     pub fn open(string: Option<&Sourced<ConnectionString>>, env: &'a Env) -> Result<Self> {
         let mut lookup = Self::without_service(string, env);
         if let Some(service) = lookup.value("service") {
@@ -47,7 +47,7 @@ impl<'a> Lookup<'a> {
         self.env.var(variable).map(|value| Sourced::new(value.to_owned(), Origin::Variable(variable)))
     }
 
-    /// Refuses what cannot be honoured, wherever it was given.
+    /// Rejects unknown and unsupported parameters, whichever source they come from.
     pub fn refuse_unsupported(&self, problems: &mut Problems) {
         for string in &self.strings {
             for name in string.value.names().filter(|name| find(name).is_none()) {

@@ -19,7 +19,7 @@ pub(super) enum Treatment {
     },
 }
 
-/// A parameter of a connection URL and the variable that stands in for it.
+/// A connection parameter and its environment variable.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Parameter {
     pub name: &'static str,
@@ -76,7 +76,7 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     used("load_balance_hosts", "PGLOADBALANCEHOSTS"),
     // `channel_binding.rs` rejects every value but `disable` and `prefer`, and suggests an alternative.
     used("channel_binding", "PGCHANNELBINDING"),
-    // The session calls itself whizbang-cli, speaks UTF-8, and is short: these change nothing that matters.
+    // These make no difference, because the session is always named whizbang-cli, uses UTF-8 and is short.
     ignored("application_name", Some("PGAPPNAME")),
     ignored("fallback_application_name", None),
     ignored("client_encoding", Some("PGCLIENTENCODING")),

@@ -62,7 +62,8 @@ pub struct Settings {
     pub sagas: FileSetting<Sourced<Vec<Definition>>>,
     /// The rules and thresholds for classifying errors.
     pub judge: FileSetting<Arc<Judge>>,
-    /// The error in the configuration file, if this run continues without the file. Every [`FileSetting`] is then unknown.
+    /// The error in the configuration file, if this run continues without the file. Every [`FileSetting`] is then
+    /// unknown.
     pub left_out: Option<Arc<str>>,
 }
 

@@ -105,7 +105,7 @@ impl ConnectTarget {
         }
     }
 
-    /// Where its values came from, for people: `host, port from DATABASE_URL; password from ~/.pgpass`.
+    /// Describes where the values came from: `host, port from DATABASE_URL; password from ~/.pgpass`.
     pub fn origins(&self) -> String {
         let server = &self.server;
         let mut from: Vec<(&Origin, Vec<&str>)> = Vec::new();

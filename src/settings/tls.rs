@@ -56,7 +56,7 @@ impl fmt::Display for SslMode {
     }
 }
 
-/// Whose signature makes a server's certificate valid.
+/// The authorities that may sign the server's certificate.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RootCertificates {
     /// The authorities that the operating system trusts (`sslrootcert=system`).
@@ -84,7 +84,7 @@ pub(super) struct Tls {
 }
 
 impl Tls {
-    /// A socket has no TLS, whatever is asked for (as libpq).
+    /// As in libpq, a socket uses no TLS, whatever was requested.
     pub fn on_socket() -> Self {
         Self {
             mode: Sourced::new(SslMode::Disable, Origin::Derived("a socket has no TLS")),
@@ -139,8 +139,8 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
 fn mode(lookup: &Lookup<'_>, wants_system: bool, problems: &mut Problems) -> Option<Sourced<SslMode>> {
     let Some(given) = lookup.value("sslmode") else {
         return Some(match wants_system {
-            // libpq: weaker modes make no sense with the system's authorities, so the default is the
-            // strongest.
+            // As in libpq, the default is the strongest mode, because anybody can get a certificate from the system's
+            // authorities.
             true => Sourced::new(SslMode::VerifyFull, Origin::Derived("sslrootcert=system")),
             false => Sourced::default(SslMode::Prefer),
         });
@@ -192,7 +192,7 @@ fn refuse_other_than(what: &str, mark: &str, path: &Path, origin: &Origin) -> Re
     Err(Error::config(format!("the file {} from {origin} holds no {what} in PEM format", path.display())))
 }
 
-/// libpq's rule: not accessible to group and others, except that root may own it with group read.
+/// As in libpq, group and others must have no access to the key, except that the group may read a key that root owns.
 #[cfg(unix)]
 fn refuse_open_key(key: &Sourced<PathBuf>) -> Result<()> {
     use std::os::unix::fs::MetadataExt;

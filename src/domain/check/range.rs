@@ -17,7 +17,7 @@ impl Range {
         self.inside == (value >= self.start && value <= self.end)
     }
 
-    /// Whether this value and every greater one alert; `None` where some do and some do not.
+    /// Whether this value and all greater ones alert. Returns `None` if only some of them do.
     pub fn alerts_from(&self, value: f64) -> Option<bool> {
         if value > self.end {
             Some(!self.inside)
@@ -32,7 +32,7 @@ impl Range {
     pub fn distance(&self, value: f64) -> Option<f64> {
         self.alerts(value).then(|| match self.inside {
             false => (self.start - value).max(value - self.end),
-            // The farther inside the worse, measured from the nearest end; infinity is never the nearest.
+            // Deeper inside is worse. The distance is measured from the nearest finite end.
             true => (value - self.start).min(self.end - value),
         })
     }

@@ -11,7 +11,7 @@ use crate::domain::work_row::WorkRow;
 
 /// How long a row may wait for a claim, or for its event's stamp, before that needs an explanation.
 const USUAL_WAIT: Duration = Duration::from_secs(60);
-/// The sink of collective events, whose items have no event of their own (facts §1.4).
+/// The perspective name for collective events, whose items have no event of their own (facts §1.4).
 const COLLECTIVE: &str = "__collective__";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,11 +40,11 @@ pub enum Cause {
         /// The latest time at which the wait ends.
         until: Instant,
     },
-    /// It waits for the coalesce worker, as it should.
+    /// The row waits to be grouped with others, which is normal.
     Coalescing(String),
     /// No claim can take or finish the row. This is permanent, unless the reason is a locked or rewinding cursor.
     NeverClaimable(NeverClaimable),
-    /// Finished, still in the table, and scheduled for later: it blocks its projection (facts §4).
+    /// The row is finished but still scheduled for later, so it blocks its projection (facts §4).
     FinishedButScheduled(Instant),
     /// Nothing is wrong: it is next.
     NotBlocked,
@@ -90,15 +90,15 @@ pub enum Unclaimed {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum NeverClaimable {
-    /// Split inbox: no stream, while another instance owns any stream (facts §4).
+    /// In a split inbox, the row has no stream while another instance owns some stream (facts §4).
     NoStream,
-    /// Split inbox: its other half is missing (facts §1.3).
+    /// In a split inbox, the row has no matching row in `wh_inbox_state` (facts §1.3).
     StateMissing,
-    /// A projection item without partition on a stream without owner (facts §4).
+    /// A projection item has no partition, and its stream has no owner (facts §4).
     NoPartition,
-    /// A projection item whose event is gone: leased again and again without error (facts §4).
+    /// A projection item's event is gone, so the item is leased again and again without an error (facts §4).
     EventMissing,
-    /// A projection item whose event is not stamped yet: leased again and again without error.
+    /// A projection item's event has no commit sequence yet, so the item is leased again and again without an error.
     EventUnstamped,
     /// The projection's cursor on the stream is locked.
     CursorLocked { until: Instant },

@@ -24,11 +24,12 @@ pub struct Circumstances {
     /// Live instances that hold an unexpired stream lease. Only fetched for a split inbox, where they affect rows
     /// without a stream.
     pub stream_holders: BTreeSet<Uuid>,
-    /// Waiting inbox rows that nobody claims, and that keep instances from claiming others; the earliest few.
+    /// The earliest few interactive inbox rows without a stream. Nobody claims them, and while one waits no ordinary
+    /// row is claimed either (facts §4).
     pub hogs: Vec<Uuid>,
     /// Outbox messages whose events have no commit sequence yet. Their followers wait too (facts §4).
     pub unstamped: HeldBack,
-    /// Outbox messages that should have been grouped with others and sent by now; found by the search for blocked streams.
+    /// Outbox messages that should have been grouped and sent by now. The search for blocked streams fills this in.
     pub grouped: HeldBack,
     /// The owners of the partitions. Empty if the service has no partition map.
     pub partitions: Vec<Partitions>,
@@ -99,7 +100,7 @@ pub struct Owner {
     pub instance_id: Uuid,
     /// Never set before September 2026.
     pub lease_expiry: Option<Instant>,
-    /// Has a session, registered or not.
+    /// Whether the instance has a database session, even if it is not registered.
     pub connected: bool,
 }
 
@@ -123,7 +124,7 @@ pub struct Cursor {
     pub lock_instance_id: Option<Uuid>,
     pub lock_expiry: Option<Instant>,
     pub lock_reason: Option<String>,
-    /// Bit 32: it has to go back and replay.
+    /// Status bit 32: the projection has to rewind and apply the stream again.
     pub rewinding: bool,
     pub rewind_flagged_at: Option<Instant>,
 }
@@ -135,7 +136,7 @@ pub struct Occurrence {
     pub next_fire_at: Option<Instant>,
     pub fired_at: Option<Instant>,
     pub run_error: Option<String>,
-    /// Later occurrences of the schedule that wait in the stream; `None` where not counted.
+    /// How many later occurrences wait in the stream, or `None` if they were not counted.
     pub later_occurrences: Option<i64>,
 }
 
@@ -183,7 +184,7 @@ impl Circumstances {
         self.instance(id).is_some_and(|instance| instance.live)
     }
 
-    /// Whether any instance is alive, so that somebody claims at all.
+    /// Whether any instance is alive. Otherwise nothing is claimed at all.
     pub fn anybody(&self) -> bool {
         self.instances.iter().any(|instance| instance.live)
     }
@@ -205,8 +206,8 @@ impl Circumstances {
         self.removal(id).filter(|removal| *removal > self.now())
     }
 
-    /// The instances that need no operator: live ones, and stopped ones whose work the service will free, if only once
-    /// an instance is running again.
+    /// The instances that need no operator: live ones, and stopped ones whose work the service will free. If none is
+    /// alive, all count, because the service frees their work once it runs again.
     pub fn looked_after(&self) -> Vec<Uuid> {
         let anybody = self.anybody();
         let after = |one: &&InstanceFacts| one.live || !anybody || self.freed_by(one.instance_id).is_some();
@@ -262,7 +263,8 @@ impl Circumstances {
     /// Whether another owner keeps `instance` from the row.
     fn kept_from(&self, facts: &RowFacts, instance: Uuid) -> bool {
         let Some(owner) = facts.owner else {
-            // NULL NOT IN (..) is true only for an empty list (facts §4, era D).
+            // The ownership test uses NOT IN, which for a NULL stream is true only if the list is empty (facts §4, era
+            // D).
             return self.split_inbox
                 && facts.row.table == WorkTable::Inbox
                 && facts.row.stream_id.is_none()

@@ -15,7 +15,6 @@ use crate::domain::work_row::WorkRow;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Lane {
     pub table: WorkTable,
-    /// The perspective, for projections.
     pub perspective: Option<String>,
 }
 
@@ -52,7 +51,7 @@ pub enum Standing {
     Blocked,
     /// Nothing blocks, but its first troubled row never moves by itself.
     Stalled,
-    /// Nothing blocks; a row waits for longer than usual, or for a time.
+    /// Nothing blocks, but a row is scheduled for later or has waited longer than usual.
     Waiting,
     /// Nothing is wrong.
     Moving,
@@ -114,8 +113,9 @@ impl Diagnosed {
 
 /// Whether a row keeps later rows of its lane from being claimed (facts §4).
 ///
-/// Outbox: with a stream, unprocessed, and scheduled for later, in most eras unless it waits to be grouped; a mere lease does not
-/// block. Perspective: leased by anyone, or scheduled for later, even when processed. Inbox: never.
+/// An outbox row blocks if it has a stream, is unprocessed and is scheduled for later. A lease alone does not block,
+/// and in most eras neither does a row that waits to be grouped. A projection item blocks if it is leased or scheduled
+/// for later, even after it was processed. An inbox row never blocks.
 pub fn blocks(row: &WorkRow, around: &Circumstances) -> bool {
     let now = around.now();
     let later = row.scheduled_for.is_some_and(|time| time > now);
@@ -218,7 +218,7 @@ fn troubled(explained: &[(RowFacts, Cause)]) -> Option<usize> {
         .or_else(|| (!explained.is_empty()).then_some(0))
 }
 
-/// The order of the table (facts §4): time, then id; for projections the id of the event.
+/// The sort key for claims (facts §4): time and then id, or the event id for projections.
 fn order(row: &WorkRow) -> (Option<Instant>, Uuid) {
     match row.event_id {
         Some(event) if row.table == WorkTable::Perspective => (None, event),

@@ -16,7 +16,7 @@ use crate::domain::work_row::WorkRow;
 /// One thing an operator can do.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Remedy {
-    /// wait, retry, release, park or promote.
+    /// One of `wait`, `retry`, `release`, `park` and `promote`.
     pub name: &'static str,
     /// The effect on the message and its followers.
     pub effect: String,
@@ -40,7 +40,7 @@ impl Remedy {
     }
 }
 
-/// Wait, retry now, release, park, promote: what each would do. Empty where nothing is wrong.
+/// Describes what waiting, retrying, releasing, parking and promoting would each do. Empty if nothing is wrong.
 pub(super) fn remedies(lane: &Diagnosed, around: &Circumstances, service: Option<&str>) -> Vec<Remedy> {
     let Some((facts, cause)) = &lane.subject else { return Vec::new() };
     if !lane.blocks && !cause.needs_attention() {
@@ -73,7 +73,7 @@ fn fitting(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
         Cause::NeverClaimable(NeverClaimable::EventMissing | NeverClaimable::NoStream) => "promote",
         Cause::Parked | Cause::AtMostOnce(_) | Cause::RetryScheduled(_) | Cause::Unknown => {
             match (verdict, cause.stalls()) {
-                // It fails again, or nobody knows whether it took effect.
+                // The message would fail again, or nobody knows whether it took effect.
                 (Some(Verdict::Quarantine | Verdict::Compensate | Verdict::Probe), _) => "promote",
                 (_, false) => "wait",
                 (Some(Verdict::Page), true) => "promote",

@@ -117,7 +117,7 @@ fn is_used_up(facts: &RowFacts) -> bool {
     backoff::tries_left(row.table, row.counter(), row.tries(), backoff::DEFAULT_MAX_ATTEMPTS) == 0
 }
 
-/// What the message does, as the end of a sentence that begins with its id.
+/// Describes the message's state, as the rest of a sentence that begins with its id.
 pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
     match cause {
         cause if cause.is_claimable() && is_used_up(facts) => {

@@ -44,7 +44,7 @@ impl Circumstances {
         each.into_iter().flatten().chain(self.overdue()).collect()
     }
 
-    /// What keeps this message waiting, where its own table does not show it.
+    /// Explains a wait whose cause is not visible in the message's own row.
     pub fn held_up(&self, facts: &RowFacts) -> Option<String> {
         let cause = cause(facts, self);
         let hidden = matches!(

@@ -101,7 +101,7 @@ mod tests {
     }
 
     fn of(all: i64, stuck: i64) -> Survey {
-        // Each of them in two tables.
+        // Each stream has a lane in two tables.
         let streams = Streams { all, stuck, more: false };
         Survey { lanes: all * 2, stalled: stuck * 2, streams, ..Survey::default() }
     }

@@ -318,7 +318,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
 
 #[test]
 fn projections_go_by_the_event_not_by_time() {
-    // Stored earlier, but about a later event.
+    // This row was stored earlier, but its event is later.
     let late = with(row(Perspective, 9), |f| f.row.event_id = Some(Uuid::max()));
     let late = with(late, |f| f.row.scheduled_for = Some(ahead(1)));
     let head = with(row(Perspective, 5), |f| f.row.scheduled_for = Some(ahead(1)));

@@ -22,19 +22,20 @@ pub struct Case<'a> {
     /// The message type; the perspective of a projection.
     pub message_type: Option<&'a str>,
     pub reason: Option<FailureReason>,
-    /// How often it was tried: claims of a work row, failures of a projection that counts them, attempts of a dead letter.
+    /// How often the message was tried: a work row's claims, a projection's failures if they are counted, or a dead
+    /// letter's attempts.
     pub attempts: Option<i32>,
     pub error: Option<&'a str>,
-    /// The HTTP-like status in it.
+    /// The HTTP-like status in the error text.
     pub status: Option<u16>,
-    /// The exception types in it, the innermost first.
+    /// The exception types in the error text, innermost first.
     pub exceptions: Vec<&'a str>,
     pub signature: Option<ErrorSignature>,
     /// Whether the message is dead-lettered.
     pub dead: bool,
     /// Whether this is an at-most-once message that has already run (facts §3.2).
     pub once: bool,
-    /// The attempts of other incarnations that ended with the same signature.
+    /// The attempts of the message's other dead letters that have the same signature.
     pub before: i64,
     pub deadline: Option<Instant>,
     pub breaker: Option<Breaker>,

@@ -31,7 +31,7 @@ pub struct Rule {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StatusCondition {
     One(u16),
-    /// All that begin with this digit.
+    /// All statuses that begin with this digit.
     Class(u16),
 }
 
@@ -111,7 +111,7 @@ impl Rule {
         let different = self.different(case);
         let judgement = different.is_none().then(|| {
             let why = "all its conditions hold".to_owned();
-            // A rule that says retry ends at the deadline, as any retry does.
+            // A configured retry ends at the deadline, like any other.
             let (verdict, why) = match self.verdict {
                 Verdict::Retry => with_an_end(case, limits, why),
                 verdict => (verdict, why),

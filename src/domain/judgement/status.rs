@@ -98,7 +98,7 @@ fn in_message(message: &str) -> Option<u16> {
 fn introduced(lower: &str, at: usize) -> bool {
     let from = (at.saturating_sub(BEFORE)..at).find(|from| lower.is_char_boundary(*from)).unwrap_or(at);
     let before = lower[from..at].trim_end_matches([' ', ':', '=', '(', '"', '\'', '[', '#']);
-    // `status code is 503`
+    // Allow a verb in between, as in `status code is 503`.
     let before =
         before.strip_suffix(" is").or_else(|| before.strip_suffix(" was")).unwrap_or(before).trim_end();
     INTRODUCTIONS.iter().any(|words| {
@@ -113,7 +113,7 @@ fn followed(after: &str) -> bool {
     PHRASES.iter().any(|phrase| after.starts_with(phrase))
 }
 
-/// `StatusCode="Unavailable"`
+/// Maps a gRPC code such as `StatusCode="Unavailable"` to its HTTP status.
 fn of_grpc(lower: &str) -> Option<u16> {
     let (_, after) = lower.split_once("statuscode=\"")?;
     let name = after.split('"').next()?;

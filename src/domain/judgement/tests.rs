@@ -1,4 +1,4 @@
-//! The rules as tables.
+//! Table-driven tests of the rules.
 
 mod printed;
 
@@ -32,21 +32,21 @@ fn status(status: u16) -> String {
 fn an_error_is_classified_as_the_lesson_on_sagas_does_it() {
     let later = NOW.saturating_add(std::time::Duration::from_secs(600));
     for (code, attempts, deadline, verdict, rule) in [
-        // A decline does not retry five times first.
+        // A decline is compensated at once, however often it was tried.
         (402, 1, None, Verdict::Compensate, "declined"),
         (402, 6, None, Verdict::Compensate, "declined"),
         (409, 1, None, Verdict::Compensate, "rejected"),
         (404, 4, None, Verdict::Compensate, "rejected"),
-        // Retried although 4xx.
+        // These are retried although they are 4xx.
         (408, 1, None, Verdict::Retry, "transient"),
         (408, 6, None, Verdict::Retry, "transient"),
         (429, 7, None, Verdict::Retry, "transient"),
-        // The same 400, five times.
+        // The same 400 becomes poison on the fifth attempt.
         (400, 1, None, Verdict::Compensate, "rejected"),
         (400, 4, None, Verdict::Compensate, "rejected"),
         (400, 5, None, Verdict::Quarantine, "repeated"),
         (400, 6, None, Verdict::Quarantine, "repeated"),
-        // Until the cap of eight, or the deadline.
+        // A transient error is retried until its deadline. The cap of eight attempts only changes which rule decides.
         (503, 1, None, Verdict::Retry, "transient"),
         (503, 7, Some(later), Verdict::Retry, "transient"),
         (503, 8, Some(later), Verdict::Retry, "out-of-attempts"),

@@ -37,7 +37,7 @@ pub fn redact_argv(argv: &[String]) -> Vec<String> {
         } else if let Some(inner) =
             value.split_once('=').map(|(key, _)| key).filter(|key| redactor.is_sensitive(key))
         {
-            // `--where=customer.email=..`
+            // The option's value is itself an assignment, as in `--where=customer.email=..`.
             result.push(format!("{name}={inner}={REDACTED}"));
         } else {
             result.push(redact_words(argument));

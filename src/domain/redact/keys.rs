@@ -37,14 +37,14 @@ impl KeyRules {
     pub(super) fn occur_in(&self, text: &str) -> bool {
         let lower = text.to_lowercase();
         self.names.iter().any(|name| lower.contains(name.as_str())) || {
-            // `e-mail`, `pass_word`
+            // Also find names that are split by punctuation, such as `e-mail` and `pass_word`.
             let joined: String = lower.chars().filter(|c| c.is_alphanumeric()).collect();
             self.names.iter().any(|name| name.chars().count() > WORD_LENGTH && joined.contains(name.as_str()))
         }
     }
 }
 
-/// `name`, its plural, or `name` glued to a usual companion, as in `creditcard` and `cardno`.
+/// Whether `word` is `name`, its plural, or `name` joined to a companion, as in `creditcard` and `cardno`.
 fn is_word(word: &str, name: &str) -> bool {
     let singular = word.strip_suffix('s').unwrap_or(word);
     [word, singular].into_iter().any(|word| {
@@ -61,7 +61,7 @@ pub(super) fn words(key: &str) -> Vec<String> {
     let mut word = String::new();
     let mut previous = ' ';
     for (index, &c) in chars.iter().enumerate() {
-        // The last capital of a run belongs to what follows, `IDCard`, unless that is a plural, `SSNs`.
+        // The last capital of a run starts the next word (`IDCard`), unless only a plural `s` follows (`SSNs`).
         let plural = chars.get(index + 1) == Some(&'s') && !lower_at(index + 2);
         let begins = c.is_uppercase()
             && (previous.is_lowercase() || (previous.is_uppercase() && lower_at(index + 1) && !plural));

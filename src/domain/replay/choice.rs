@@ -39,11 +39,12 @@ pub struct Choice {
     pub ambiguous: Vec<Rc<DeadLetter>>,
     /// Other unrecovered dead letters that the service could put into the same table, now or once they are released.
     pub others: Vec<Candidate>,
-    /// Other unrecovered ones that were given up, or settled in favour of a newer one.
+    /// Other unrecovered dead letters that were given up, or replaced by a newer one.
     pub given_up: Vec<Rc<DeadLetter>>,
-    /// A newer one of the same message and source that is unrecovered as well.
+    /// A newer unrecovered dead letter of the same message and source table.
     pub newer: Option<Uuid>,
-    /// A newer one of the same message that was recovered: the message was put back after this one died.
+    /// A newer dead letter of the same message that was recovered, which means that the message was put back after this
+    /// one failed.
     pub recovered_since: Option<Uuid>,
 }
 
@@ -57,7 +58,7 @@ pub fn replay_table(letter: &DeadLetter) -> Option<WorkTable> {
     SourceTable::from_wh_name(&letter.source_table).map(SourceTable::replay_table)
 }
 
-/// Whether nobody but the service can put its message back (facts §3.1, era E).
+/// Whether only the service can put the message back (facts §3.1, era E).
 pub fn only_by_service(rules: RecoveryRules, letter: &DeadLetter) -> bool {
     rules.follows_message && replay_table(letter) == Some(WorkTable::Inbox)
 }
@@ -65,9 +66,9 @@ pub fn only_by_service(rules: RecoveryRules, letter: &DeadLetter) -> bool {
 /// Why another dead letter of the same message conflicts with a replay.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Rivalry {
-    /// The message can run from it as well.
+    /// The message could also run from the other dead letter.
     Unrecovered,
-    /// The message was put back from it after this one died.
+    /// The message was put back from the other dead letter after this one failed.
     RecoveredSince,
 }
 
@@ -87,7 +88,7 @@ pub fn rivalry(letter: &DeadLetter, other: &Candidate) -> Option<Rivalry> {
     since.then_some(Rivalry::RecoveredSince)
 }
 
-/// Whether an operator or the service gave it up: nothing but an override runs it.
+/// Whether an operator or the service gave it up. Replaying it then takes an override.
 fn given_up(letter: &DeadLetter) -> bool {
     letter.recovery_status == RecoveryStatus::GIVEN_UP
         || letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
@@ -131,7 +132,7 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
     Some(choice_with_rivals(chosen, candidates, ambiguous))
 }
 
-/// Newest last.
+/// A sort key that puts the newest dead letter last.
 fn age(candidate: &Candidate) -> (crate::domain::tools::instant::Instant, Uuid) {
     (candidate.letter.dead_lettered_at, candidate.letter.dead_letter_id)
 }

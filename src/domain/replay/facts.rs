@@ -51,7 +51,7 @@ pub enum Body {
 pub struct Details {
     /// Its body; irrelevant for a projection.
     pub body: Body,
-    /// The id of the schedule of which it is an at-most-once occurrence (facts §6.10).
+    /// The schedule's id, if this is a scheduled message that must run only once (facts §6.10).
     pub at_most_once: Option<String>,
     /// The name of a column that is too short for its value.
     pub too_long: Option<String>,
@@ -66,17 +66,17 @@ pub struct Details {
     pub before: Option<BeforeImage>,
     /// Its schedule before it died, if known. Infinity if it was parked.
     pub scheduled_for: Option<Instant>,
-    /// It waited for the coalesce worker then.
+    /// The message was waiting to be grouped when it was dead-lettered.
     pub coalescing: bool,
     /// Its event in the event store.
     pub event: Option<Event>,
     /// Set if the dead letter preserves `is_event` and the row's other columns (facts §1.9).
     pub saved_is_event: Option<bool>,
-    /// Its body has the hops of the message, which tell its scope, source and priority (facts §3.6).
+    /// The body includes the message's hops, which give its scope, source and priority (facts §3.6).
     pub has_hops: bool,
     /// A recovery of this dead letter was started before, whether or not it finished.
     pub tried: bool,
-    /// Redeliveries seen, where the schema counts them (facts §1.12).
+    /// The number of redeliveries, if the schema counts them (facts §1.12).
     pub observations: Option<i32>,
     /// The position of the projection's cursor relative to the event.
     pub cursor: super::order::Cursor,
@@ -100,11 +100,11 @@ pub struct BeforeImage {
 pub struct Event {
     /// Its version in the stream.
     pub version: i32,
-    /// Projections see it.
+    /// The event has a commit sequence, so projections can see it.
     pub stamped: bool,
-    /// JSON null, as distinct from a missing scope.
+    /// The scope is JSON null rather than missing.
     pub scope_is_json_null: bool,
-    /// It has flags, where the schema has them.
+    /// The event's flags are known. Older schemas do not store them.
     pub flags: bool,
     pub created_at: Instant,
 }

@@ -1,4 +1,4 @@
-//! Finds who holds a dead letter from its notes, where each operator decision adds a line.
+//! Reads who holds a dead letter from its notes. Each decision by an operator adds a line to them.
 
 /// The markers between actor and reason in a note that holds a message, each with its wording in reports.
 const KEPT: [(&str, &str); 2] =

@@ -21,7 +21,7 @@ use crate::domain::tools::instant::Instant;
 pub const ASSUME_OWN: &str = "--assume-own";
 /// Allows a message that may have run before.
 pub const AGAIN: &str = "--again";
-/// The warning that the receiver may know the message's id.
+/// The warning that the receiver may drop the message as a duplicate.
 pub const MAY_BE_DROPPED: &str =
     "the receiver may ignore it: it drops an id that it saw before (within 30 days by default)";
 /// The number of redeliveries at which the service's poison detector may act (facts §1.12).
@@ -236,7 +236,7 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
     found
 }
 
-/// Objections about who owns the dead letter, and those that would be given up with it.
+/// Objects if the chosen dead letter, or another that the replay would give up, may belong to another service.
 fn owner(facts: &Facts, rules: Rules) -> Vec<Objection> {
     let candidates = std::iter::once(&facts.choice.chosen).chain(&facts.choice.others);
     candidates.filter_map(|candidate| not_ours(candidate, rules.several_services)).take(1).collect()

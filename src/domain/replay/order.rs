@@ -28,7 +28,7 @@ impl LaterRan {
 pub struct LaterMessages {
     /// A live instance works on a later row now.
     pub leased: bool,
-    /// A later row is leased by an instance that is not known to be alive.
+    /// A later row is leased by an instance that may be dead.
     pub held: bool,
     /// The stream has a waiting row that is not an event. Such rows leave no trace after they run.
     pub mixed: bool,

@@ -103,8 +103,8 @@ impl Place {
 /// A place and the position to store. The position is `None` if the schema has none or the service's default is right.
 pub type Placed = (Place, Option<i64>);
 
-/// Places messages of one stream, which must be in the order of their ids. Each counts as a waiting
-/// neighbour of those after it, and leaves room for them.
+/// Places the messages of one stream, which must be sorted by id. Each one leaves room for the later ones, and then
+/// counts as their waiting neighbour.
 pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
     let mut places: Vec<Placed> = Vec::with_capacity(items.len());
     for (index, item) in items.iter().enumerate() {
@@ -155,14 +155,14 @@ fn position(waiting: &Neighbours, taken: Option<i64>) -> Result<Option<i64>, Tai
 struct Gap {
     after: Option<Instant>,
     before: Option<Instant>,
-    /// How many more have to fit in behind it.
+    /// How many more messages have to fit into the gap after this one.
     followers: usize,
     /// A row may share a neighbour's time, because ids break ties.
     ties_by_id: bool,
 }
 
 impl Gap {
-    /// The place that the message had.
+    /// Puts the message back at its former time.
     fn again(self, at: Instant) -> Place {
         let shares = Some(at) == self.after || Some(at) == self.before;
         if shares && !self.ties_by_id { Place::Among(at) } else { Place::Between(at) }
@@ -194,7 +194,7 @@ impl Gap {
     }
 }
 
-/// The microsecond after; infinity has none.
+/// Adds a microsecond. Infinity stays as it is.
 fn next(time: Instant) -> Instant {
     match time {
         Instant::Infinity => Instant::Infinity,
@@ -261,7 +261,7 @@ mod tests {
 
     #[test]
     fn a_waiting_predecessor_is_never_jumped() {
-        // Stored later than the message was, yet its id is smaller.
+        // The neighbour was stored after the message, although its id is smaller.
         assert_eq!(one(id(5), Some(5), &[(id(1), at(10))]), Place::Between(at(11)));
         assert_eq!(one(id(5), Some(95), &[(id(9), at(90))]), Place::Between(at(89)));
     }

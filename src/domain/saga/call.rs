@@ -37,7 +37,7 @@ pub struct Probe {
     pub call: Call,
 }
 
-/// Why the arguments of a command cannot be made.
+/// Why a saga's id cannot be passed to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidArgument {
     #[error("the saga's id begins with a dash, which a command could take for an option")]
@@ -63,7 +63,7 @@ pub fn arguments(
     Ok(command.iter().map(|argument| fill(argument, &[&[(SAGA_ID, saga_id)], places].concat())).collect())
 }
 
-/// Filled in one pass, so that a value that looks like a placeholder is not replaced as well.
+/// Replaces the placeholders. Inserted values are not scanned again, because they may look like placeholders.
 fn fill(argument: &str, places: &[(&str, &str)]) -> String {
     let Some(((place, value), others)) = places.split_first() else { return argument.to_owned() };
     argument.split(place).map(|piece| fill(piece, others)).collect::<Vec<_>>().join(value)
@@ -85,7 +85,7 @@ pub enum Answer {
 }
 
 impl Answer {
-    /// In machine formats.
+    /// The name in machine formats.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Durable { .. } => "durable",

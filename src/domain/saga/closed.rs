@@ -10,7 +10,7 @@ pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
 /// The saga of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageSaga {
-    /// Its kind.
+    /// The kind of saga.
     pub saga: String,
     pub saga_id: String,
     /// Where it stands, or why that could not be read.

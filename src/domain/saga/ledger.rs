@@ -30,7 +30,7 @@ pub enum Difference {
     Double,
     /// The amount or the currency differs.
     AmountDiffers,
-    /// The saga changed after the report was made, which may account for it.
+    /// The saga changed after the report was made, which may explain the difference.
     NotYetReported,
 }
 
@@ -98,7 +98,7 @@ impl Ledger {
         }
     }
 
-    /// Adds the entry of a line.
+    /// Adds one line of the report.
     pub fn add(&mut self, line: u64, key: &str, amount: Amount, currency: Option<&str>) {
         let is_total = self.entries > 1 && self.total.is_some_and(|total| total.is_as_much_as(amount));
         let is_word = !key.contains(|c: char| c.is_ascii_digit());

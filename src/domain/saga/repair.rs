@@ -79,7 +79,7 @@ impl Key {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
-    /// Committed before its effect.
+    /// The repair is recorded, and its call may not have run yet.
     Started,
     /// The effect went through; no probe has confirmed it.
     Made,
@@ -136,7 +136,7 @@ pub struct RecordedRepair {
     pub outside: bool,
     /// The probes that gave the expected answer.
     pub undone: Vec<String>,
-    /// What was left.
+    /// What remains to be done, or is unconfirmed.
     pub remains: Vec<String>,
     /// Why it is not done.
     pub why: Option<String>,
@@ -158,7 +158,7 @@ pub enum Next {
     /// Its effect may be there: only the participants can tell.
     Ask,
     Nothing,
-    /// A person has to see to it.
+    /// A person has to take over.
     Human,
 }
 
@@ -233,8 +233,8 @@ impl Definition {
         age.since.filter(|since| since.saturating_add(self.settle) < now)
     }
 
-    /// The repair that the policy asks for, given these answers. `overdue`: the saga is past its deadline and the
-    /// settle time.
+    /// Proposes what the policy asks for, given these answers. `overdue` means that the saga is past its deadline and
+    /// the settle time.
     pub fn propose(
         &self,
         policy: RepairPolicy,
@@ -340,7 +340,8 @@ pub fn judge(
         replies.iter().partition(as_it_should);
     let mut known = bad.iter().any(|reply| reply.answer.why().is_none());
     let (undone, mut remains) = (names(good), names(bad));
-    // Whatever the participants say, the repair is not done while the saga itself still runs, or has ended the other way.
+    // Whatever the participants say, the repair is not done while the saga itself still runs, or has ended the other
+    // way.
     let contrary = match repair {
         Repair::Compensate => Standing::Succeeded,
         Repair::Complete => Standing::Failed,
@@ -362,7 +363,7 @@ pub fn judge(
     };
     let (state, why) = match effect {
         Effect::Failed(why) => (failed, why.clone()),
-        // Where nobody answers, waiting longer proves nothing.
+        // A late repair has only failed if something is known to be wrong. A missing answer proves nothing.
         _ if late && known => (failed, "it did not take effect in time".to_owned()),
         Effect::Made => (State::Made, "it is not confirmed yet".to_owned()),
         Effect::Unknown(why) => (State::Unknown, why.clone()),

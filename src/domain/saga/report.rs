@@ -13,7 +13,7 @@ pub struct Tally {
     counts: BTreeMap<Standing, i64>,
     /// The durations of finished sagas, in microseconds.
     took: Vec<u64>,
-    /// Stuck past their deadline or SLA.
+    /// Sagas that are stuck past their deadline or SLA.
     pub late: i64,
     /// Unfinished sagas with too little data to tell whether they are late.
     pub late_unknown: i64,

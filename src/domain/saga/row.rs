@@ -29,7 +29,7 @@ pub struct Saga {
     pub currency: Option<String>,
     /// The row's other columns.
     pub more: Row,
-    /// What could not be read, a sentence each.
+    /// One sentence for each unreadable value.
     pub odd: Vec<String>,
 }
 

@@ -7,7 +7,7 @@ use crate::domain::tools::instant::Instant;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Step {
     pub name: String,
-    /// Whether it is done; `None`: not known.
+    /// Whether the step is done, or `None` if that is unknown.
     pub done: Option<bool>,
     /// Its state, in the service's words.
     pub state: Option<String>,
@@ -48,7 +48,7 @@ pub struct Completion {
 }
 
 impl Completion {
-    /// Goes by the last report on each step. Expected steps come first, in their order.
+    /// Sorts the steps by their last report. Expected steps come first, in their configured order.
     pub fn of(expected: &[String], steps: &[Step]) -> Self {
         let mut names: Vec<&String> = expected.iter().collect();
         for step in steps {

@@ -8,10 +8,9 @@ use crate::domain::tools::instant::Instant;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Test {
-    /// It is past its deadline. Where it has none, it has been running for longer than the SLA allows, and no longer
-    /// moves.
+    /// The saga is past its deadline. Without a deadline, it is past its SLA and is not known to make progress.
     Age,
-    /// Without progress for too long.
+    /// The saga has made no progress for too long.
     Progress,
     /// The saga is in a dead-end state, or its compensation failed.
     State,
@@ -20,7 +19,7 @@ pub enum Test {
 impl Test {
     pub const ALL: [Self; 3] = [Self::Age, Self::Progress, Self::State];
 
-    /// In machine formats and flags.
+    /// The name in machine formats and flags.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Age => "age",
@@ -34,7 +33,7 @@ impl Test {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reason {
     pub test: Test,
-    /// What it saw, a sentence without a full stop.
+    /// What the test found, as a sentence without a full stop.
     pub why: String,
     pub since: Option<Instant>,
 }

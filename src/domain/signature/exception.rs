@@ -18,7 +18,7 @@ pub(super) struct Exception<'a> {
     pub(super) kind: Option<&'a str>,
     /// Its message, possibly of several lines.
     pub(super) message: &'a str,
-    /// Everything behind the message: its frames, then those of the exceptions around it.
+    /// Everything after the message: its frames, then those of the outer exceptions.
     trace: &'a str,
 }
 
@@ -133,7 +133,7 @@ fn split_kind(text: &str) -> (Option<&str>, &str) {
     }
 }
 
-/// The method of a frame `   at Some.Type.Method(..) in ..`, as it is called in the source.
+/// Extracts the method's source name from a frame such as `at Some.Type.Method(..) in ..`.
 fn method(line: &str) -> Option<String> {
     let trimmed = line.trim_start();
     if trimmed.len() == line.len() {

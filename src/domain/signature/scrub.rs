@@ -10,8 +10,8 @@ const ID_LENGTH: usize = 16;
 
 const PAIRS: [(char, char); 6] = [('\'', '\''), ('"', '"'), ('`', '`'), ('“', '”'), ('‘', '’'), ('«', '»')];
 
-/// One line in which ids, numbers and hexadecimal digits are `<n>` or `<id>`, and quoted text, addresses, paths and
-/// e-mail addresses are `<quoted>`, `<url>`, `<address>`, `<path>` and `<email>`.
+/// Returns the message on one line. Numbers and ids become `<n>` or `<id>`. Quoted text, URLs, network addresses, paths
+/// and e-mail addresses become `<quoted>`, `<url>`, `<address>`, `<path>` and `<email>`.
 pub(super) fn scrub(message: &str) -> String {
     let chars: Vec<char> = message.chars().take(LOOKED_AT).collect();
     let mut result = String::new();
@@ -150,7 +150,7 @@ fn is_address(text: &str, colons: usize) -> bool {
         && host.split('.').all(|part| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit()));
     let ipv6 = colons >= 2
         && text.bytes().all(|byte| byte.is_ascii_hexdigit() || matches!(byte, b':' | b'.'))
-        // Without these it is a time of day.
+        // Without `::` or a letter, this is a time of day.
         && (text.contains("::") || text.contains(|c: char| c.is_ascii_alphabetic()));
     ipv4 || ipv6
 }

@@ -1,5 +1,5 @@
-//! A limit on age as somebody typed it: a time, or how long ago. It is resolved by the clock of the server, because the
-//! times in the rows come from that clock, and the clock of this machine may be wrong.
+//! An age limit as the user typed it: a time, or a duration before now. It is resolved by the server's clock, because
+//! the rows' times come from there and this machine's clock may be wrong.
 
 use std::cell::OnceCell;
 
@@ -20,7 +20,7 @@ impl Bound {
             Ok(age) => TypedTime::Ago(age),
             Err(_) => text.parse::<TypedTime>()?.on(Day::Last),
         };
-        // Any present moment will do to check whether this is a time at all.
+        // Any value for "now" is enough to check that this is a valid time.
         typed.at(Instant::from_unix_micros(0))?;
         Ok(Self { text: text.trim().to_owned(), typed, at: OnceCell::new() })
     }

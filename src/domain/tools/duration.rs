@@ -5,7 +5,7 @@ use std::time::Duration;
 /// Lengths in seconds, longest first. A year is 365.25 days, close enough for a glance.
 const UNITS: [(&str, u64); 5] = [("y", 31_557_600), ("d", 86_400), ("h", 3_600), ("m", 60), ("s", 1)];
 
-/// `1h 5m`, `14h 5m`, `400ms`: two neighbouring units at most, the rest cut off.
+/// Formats with at most two adjacent units and drops the rest: `1h 5m`, `14h 5m`, `400ms`.
 pub fn exact(duration: Duration) -> String {
     render(duration, u64::MAX)
 }

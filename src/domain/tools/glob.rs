@@ -68,7 +68,7 @@ impl Glob {
 
     /// Whether the whole `text` matches, as `LIKE` would say.
     pub fn matches(&self, text: &str) -> bool {
-        // On a mismatch only the last `*` can take one character more, so no deeper search is needed.
+        // On a mismatch it is enough to let the last `*` take one more character, so no deeper backtracking is needed.
         let (mut token, mut rest) = (0, text);
         let mut retry: Option<(usize, &str)> = None;
         loop {

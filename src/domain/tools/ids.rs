@@ -104,7 +104,7 @@ id! {
     MessageId,
     /// Key of a row of wh_dead_letters.
     DeadLetterId,
-    /// A stream. All zero is a bug of old producers, see [`StreamId::is_nil`].
+    /// A stream. Old producers wrote an all-zero id by mistake, see [`StreamId::is_nil`].
     StreamId,
     /// One audited change of this program.
     OperationId,

@@ -150,7 +150,7 @@ impl<'v> Part<'v, Vec<Value>> {
     }
 }
 
-/// Also returns `None` if the object is redacted whole.
+/// Returns `None` if the value is not an object, or is redacted whole.
 fn object(side: Side<'_>) -> Option<Part<'_, Map<String, Value>>> {
     Some(Part { value: side.value.as_object()?, shown: side.shown.as_object()? })
 }
@@ -181,7 +181,7 @@ fn same_number(left: &Number, right: &Number) -> bool {
     decimal(&left).is_some_and(|left| Some(left) == decimal(&right))
 }
 
-/// Sign, digits without zeros at either end, and the power of ten of the last of them.
+/// Normalizes a number to its sign, its significant digits, and the power of ten of the last digit.
 fn decimal(text: &str) -> Option<(bool, String, i64)> {
     let (mantissa, exponent) = text.split_once(['e', 'E']).unwrap_or((text, "0"));
     let negative = mantissa.starts_with('-');

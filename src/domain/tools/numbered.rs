@@ -56,7 +56,7 @@ pub struct UnknownName {
     names: Vec<&'static str>,
 }
 
-/// The traits that every newtype over a named integer has; `$names` is its [`Names`].
+/// Implements the conversions for a newtype over a named integer. `$names` is its [`Names`].
 macro_rules! numbered {
     ($type:ident, $names:expr) => {
         impl $type {

@@ -13,7 +13,7 @@ use chrono::{
 use super::instant::Instant;
 use super::text::contains_control;
 
-/// 0000-01-01 and the last microsecond of 9999: what RFC 3339 can write.
+/// The range that RFC 3339 can express: 0000-01-01 to the last microsecond of 9999.
 const FIRST: Instant = Instant::from_unix_micros(-62_167_219_200_000_000);
 const LAST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
 

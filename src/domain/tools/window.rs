@@ -1,21 +1,21 @@
-//! A window of time, cut into periods that begin at round times, and counts by period.
+//! Divides a time window into periods that begin at round times, and counts by period.
 
 use std::time::Duration;
 
 use super::instant::Instant;
 
-/// The most whole periods of a window: so many bars can still be told apart on a phone.
+/// The maximum number of whole periods. More bars could not be told apart on a phone.
 const PERIODS: u64 = 48;
 const ROUND_MINUTES: [u64; 12] = [1, 2, 5, 10, 15, 30, 60, 120, 180, 360, 720, 1440];
 
 #[derive(Clone, Debug)]
 pub struct Window {
     pub since: Instant,
-    /// The first moment that is outside.
+    /// The exclusive end.
     pub until: Instant,
     /// The length of a period. The first and the last may be shorter.
     pub step: Duration,
-    /// `since`, the times at which a period follows another, and `until`.
+    /// `since`, the boundaries between the periods, and `until`.
     pub edges: Vec<Instant>,
 }
 
@@ -46,7 +46,8 @@ impl Window {
         self.until.since(self.since).unwrap_or_default()
     }
 
-    /// A round step, and up to `most` times inside the window that are round on a clock `offset` seconds ahead of UTC.
+    /// Picks a round step, and returns it with up to `most` times inside the window. The times are round in the time
+    /// zone that is `offset` seconds ahead of UTC.
     pub fn round_times(&self, most: u64, offset: i32) -> (Duration, Vec<Instant>) {
         let least = self.length().as_secs().div_ceil(60 * most);
         let minutes = ROUND_MINUTES.into_iter().find(|round| *round >= least);

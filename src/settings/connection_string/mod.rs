@@ -18,7 +18,7 @@ const FORM: &str = "postgresql://USER@HOST:PORT/DATABASE";
 /// Quotes that may have been copied along with the string.
 const QUOTES: [(char, char); 5] = [('"', '"'), ('\'', '\''), ('`', '`'), ('“', '”'), ('‘', '’')];
 
-/// The parameters that a connection string gives, decoded, under libpq's names.
+/// The decoded parameters of a connection string, under libpq's names.
 #[derive(Clone, Debug)]
 pub(super) struct ConnectionString {
     parameters: BTreeMap<String, Secret>,

@@ -74,7 +74,7 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
     Ok(pairs)
 }
 
-/// A value, whether it was in quotes, and what follows it.
+/// Returns the value, whether it was quoted, and the remaining text.
 fn dotnet_value(text: &str) -> Option<(String, bool, &str)> {
     let text = text.trim_start_matches(' ');
     let Some(quote) = text.chars().next().filter(|first| ['"', '\''].contains(first)) else {

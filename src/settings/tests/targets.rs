@@ -138,7 +138,7 @@ fn without_a_host_a_server_s_socket_goes_before_localhost() {
     std::fs::write(folder.path().join(".s.PGSQL.5432"), "").unwrap();
     assert_eq!(host(&env).value, Host::Socket(folder.path().to_owned()));
     assert_eq!(host(&env).origin.to_string(), "default (a server's socket is there)");
-    // The socket of another port is another server's.
+    // A socket for another port belongs to another server.
     assert_eq!(host(&env.clone().with("PGPORT", "5433")).value, Host::Tcp("localhost".to_owned()));
     assert_eq!(host(&env.with("PGHOST", "db")).value, Host::Tcp("db".to_owned()));
 }

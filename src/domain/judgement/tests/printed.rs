@@ -1,5 +1,5 @@
-//! Errors as .NET, its clients and its brokers print them, with the verdict expected on call. The labels come from the
-//! author of the rules.
+//! Errors as .NET, its clients and its brokers print them, each with the verdict that an operator would expect. The
+//! verdicts are model-labelled, and are not independent of the rules.
 
 use super::*;
 
