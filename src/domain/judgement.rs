@@ -151,18 +151,18 @@ impl Judge {
 
     /// Judges a case, or returns `None` if no failure is known.
     pub fn judge(&self, case: &Case<'_>) -> Option<Judgement> {
-        self.trial(case).find_map(|tried| tried.judgement)
+        self.try_rules(case).find_map(|tried| tried.judgement)
     }
 
     /// The rules evaluated, up to the deciding one. Empty if there is nothing to judge.
     pub fn tried(&self, case: &Case<'_>) -> Vec<TriedRule> {
         let mut decided = false;
-        self.trial(case)
+        self.try_rules(case)
             .take_while(|tried| !std::mem::replace(&mut decided, tried.judgement.is_some()))
             .collect()
     }
 
-    fn trial<'t>(&'t self, case: &'t Case<'_>) -> impl Iterator<Item = TriedRule> + 't {
+    fn try_rules<'t>(&'t self, case: &'t Case<'_>) -> impl Iterator<Item = TriedRule> + 't {
         let limits = self.limits_for(case.message_type);
         let configured = self.rules.iter().map(move |rule| rule.tried(case, limits));
         let built_in = RULES.iter().map(move |rule| rule.tried(case, limits));

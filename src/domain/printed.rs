@@ -78,7 +78,7 @@ pub const CHANGES: &[&str] = &[
 ];
 
 /// Commands that continue an operation, and default to its reason.
-const GO_ON: [&str; 3] = ["operation apply", "operation resume", "operation cancel"];
+const CONTINUATIONS: [&str; 3] = ["operation apply", "operation resume", "operation cancel"];
 
 /// Commands that need no database, and so get no connection flags.
 const WITHOUT_DATABASE: [&str; 4] = ["completions", "demo", "help", "man"];
@@ -181,8 +181,8 @@ impl Command {
         }
         connection.profile = self.profile.clone().or(connection.profile);
         let connection = connection.flags(self.service.as_deref());
-        let lacks_reason =
-            !words.ends_with(" --dry-run") && change(words).is_some_and(|change| !GO_ON.contains(&change));
+        let lacks_reason = !words.ends_with(" --dry-run")
+            && change(words).is_some_and(|change| !CONTINUATIONS.contains(&change));
         let reason = if given.is_empty() && lacks_reason { " --reason '..'" } else { given };
         format!("{} {before}{connection}{reason}", program())
     }

@@ -75,7 +75,7 @@ impl Redactor {
                         let personal = !value.is_boolean() && personal::matches(key, place.of_person)
                             || personal::is_about_person(key, false) && holds_name(value);
                         if pair_value || personal || self.rules.matches(key) {
-                            take_out(value)
+                            redact_value(value)
                         } else {
                             let of_person = personal::is_about_person(key, place.of_person);
                             self.redact_at(value, Place { of_person, ..place })
@@ -121,7 +121,7 @@ fn holds_name(value: &Value) -> bool {
     }
 }
 
-fn take_out(value: &mut Value) -> usize {
+fn redact_value(value: &mut Value) -> usize {
     if value.is_null() {
         return 0;
     }

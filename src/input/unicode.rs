@@ -11,7 +11,7 @@ pub const MARK: &[u8] = "\u{feff}".as_bytes();
 pub const SAVE_AS: &str = "save it again as UTF-8 (a spreadsheet calls it `CSV UTF-8`)";
 
 /// Magic bytes of binary formats that people mistake for text.
-const NO_TEXT: [(&[u8], &str); 6] = [
+const NOT_PLAIN_TEXT: [(&[u8], &str); 6] = [
     (b"PK\x03\x04", "a workbook or another zip archive"),
     (b"\xd0\xcf\x11\xe0", "an old workbook"),
     (b"\x1f\x8b", "compressed with gzip"),
@@ -32,7 +32,7 @@ impl Encoding {
     /// Detects the encoding from the first four bytes, or fewer if the input is shorter. An error says what the file is
     /// instead.
     pub fn of(head: &[u8]) -> Result<Self, String> {
-        if let Some((_, what)) = NO_TEXT.iter().find(|(first, _)| head.starts_with(first)) {
+        if let Some((_, what)) = NOT_PLAIN_TEXT.iter().find(|(first, _)| head.starts_with(first)) {
             return Err(format!("it is {what}, not plain text; {SAVE_AS}"));
         }
         // Text never contains NUL, so alternating NULs indicate UTF-16.

@@ -30,7 +30,7 @@ fn output_within(command: &str, origin: &Origin, env: &Env, limit: Duration) -> 
     process.env_clear().envs(env.variables());
     own_group(&mut process);
     let mut child = process.spawn().map_err(|cause| failed("cannot be started").because(cause))?;
-    let outputs = (read_aside(child.stdout.take()), read_aside(child.stderr.take()));
+    let outputs = (read_in_thread(child.stdout.take()), read_in_thread(child.stderr.take()));
 
     let deadline = Instant::now() + limit;
     let status = loop {
@@ -78,7 +78,7 @@ fn with_complaint(error: Error, complaint: &[u8]) -> Error {
     }
 }
 
-fn read_aside(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Vec<u8>> {
+fn read_in_thread(pipe: Option<impl Read + Send + 'static>) -> mpsc::Receiver<Vec<u8>> {
     let (sender, receiver) = mpsc::channel();
     std::thread::spawn(move || {
         let mut output = Vec::new();

@@ -74,7 +74,7 @@ impl ConnectTarget {
 
     /// Restricts the target to the server at `place`. A target without that server is a different database and stays
     /// unchanged.
-    fn keeping_to(self, place: &str) -> Self {
+    fn restricted_to(self, place: &str) -> Self {
         let Some((address, name)) = place.split_once(' ') else { return self };
         let address: Option<IpAddr> = address.parse().ok();
         let is_there = |server: &&Server| {
@@ -182,7 +182,7 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
     let (mut servers, wanted, shuffled, user, database, server_options, tls) =
         (servers?, wanted?, shuffled?, user?, database?, server_options?, tls?);
     let mut notes = tls.notes;
-    notes.extend(servers.iter().filter_map(elsewhere));
+    notes.extend(servers.iter().filter_map(mixed_origins_note));
     let given = lookup.value("password").map(|password| password.map(Secret::new));
     for server in &mut servers {
         let login = passfile::Login {
@@ -210,13 +210,13 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
         notes,
     };
     Some(match env.var(PARENT_SERVER) {
-        Some(place) => target.keeping_to(place),
+        Some(place) => target.restricted_to(place),
         None => target,
     })
 }
 
 /// Warns if address and host come from different sources, because one may be left over from earlier work.
-fn elsewhere(server: &Server) -> Option<String> {
+fn mixed_origins_note(server: &Server) -> Option<String> {
     let address = server.address.as_ref().filter(|address| address.origin != server.host.origin)?;
     let (host, at, origin) = (&server.host, address.value, &address.origin);
     Some(format!("host {} from {} is reached at {at}, which came from {origin}", host.value, host.origin))

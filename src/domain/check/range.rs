@@ -50,7 +50,7 @@ impl FromStr for Range {
         let (start, end) = match range.split_once(':') {
             Some(("~", end)) => (f64::NEG_INFINITY, end),
             Some((start, end)) => (number(start, 0.0)?, end),
-            None if range.is_empty() => return Err(WRITE.to_owned()),
+            None if range.is_empty() => return Err(SYNTAX_HINT.to_owned()),
             None => (0.0, range),
         };
         let end = number(end, f64::INFINITY)?;
@@ -61,7 +61,7 @@ impl FromStr for Range {
     }
 }
 
-const WRITE: &str = "write a range as 10, 10:, ~:10, 10:20 or @10:20";
+const SYNTAX_HINT: &str = "write a range as 10, 10:, ~:10, 10:20 or @10:20";
 
 fn number(text: &str, empty: f64) -> Result<f64, String> {
     if text.is_empty() {
@@ -71,7 +71,7 @@ fn number(text: &str, empty: f64) -> Result<f64, String> {
     text.parse::<f64>()
         .ok()
         .filter(|number| digits && number.is_finite())
-        .ok_or_else(|| format!("'{text}' is not a number; {WRITE}"))
+        .ok_or_else(|| format!("'{text}' is not a number; {SYNTAX_HINT}"))
 }
 
 /// Prints the original text.

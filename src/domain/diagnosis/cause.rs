@@ -294,7 +294,7 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
     let claimers = around.claimers(facts);
     if let Some(partition) = facts.partition {
         return match waits_long(&facts.row, around.now()) {
-            true => Cause::Unclaimed(by_map(partition, claimers, around)),
+            true => Cause::Unclaimed(unclaimed_by_partition_map(partition, claimers, around)),
             false => Cause::NotBlocked,
         };
     }
@@ -322,7 +322,11 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
 }
 
 /// Why a row is unclaimed when the partition map decides its owner.
-fn by_map(partition: PartitionOwner, claimers: Vec<Uuid>, around: &Circumstances) -> Unclaimed {
+fn unclaimed_by_partition_map(
+    partition: PartitionOwner,
+    claimers: Vec<Uuid>,
+    around: &Circumstances,
+) -> Unclaimed {
     let instance_id = partition.instance_id;
     match partition.handover_deadline.filter(|deadline| *deadline < around.now()) {
         Some(deadline) => Unclaimed::HandoverOverdue { instance_id, deadline },

@@ -144,10 +144,10 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
         })
         .collect();
     let now = around.now();
-    let keeps_others = |(facts, cause): &(RowFacts, Cause)| {
+    let blocks_followers = |(facts, cause): &(RowFacts, Cause)| {
         blocks(&facts.row, around) || facts.row.stream_id.is_some() && holds_back(cause)
     };
-    let head = explained.iter().position(keeps_others);
+    let head = explained.iter().position(blocks_followers);
     if let Some(head) = head.filter(|head| holds_back(&explained[*head].1)) {
         // The counts do not cover this head. It is among the earliest rows, so its index is its position in the stream.
         let ahead = i64::try_from(head).unwrap_or(i64::MAX);
@@ -164,10 +164,10 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
     });
     let further = head.map_or_else(Vec::new, |head| {
         let behind = explained.split_off(head + 1);
-        behind.into_iter().filter(keeps_others).collect()
+        behind.into_iter().filter(blocks_followers).collect()
     });
     let notes = sentence::notes(&explained, head, &further, &counts, around);
-    let subject = head.or_else(|| troubled(&explained)).map(|index| explained.swap_remove(index));
+    let subject = head.or_else(|| subject_without_head(&explained)).map(|index| explained.swap_remove(index));
     let standing = match &subject {
         Some(_) if head.is_some() => Standing::Blocked,
         Some((_, cause)) if cause.stalls() => Standing::Stalled,
@@ -210,7 +210,7 @@ fn holds_back(cause: &Cause) -> bool {
 
 /// Picks the subject of a lane without a head: the first stalled row, else the first that needs attention, else the
 /// first row.
-fn troubled(explained: &[(RowFacts, Cause)]) -> Option<usize> {
+fn subject_without_head(explained: &[(RowFacts, Cause)]) -> Option<usize> {
     explained
         .iter()
         .position(|(_, cause)| cause.stalls())

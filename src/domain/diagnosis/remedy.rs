@@ -46,16 +46,16 @@ pub(super) fn remedies(lane: &Diagnosed, around: &Circumstances, service: Option
     if !lane.blocks && !cause.needs_attention() {
         return Vec::new();
     }
-    let bench = RemedyInputs { lane, facts, cause, around, service };
-    if facts.row.processed_at.is_some() || bench.healthy() {
-        return vec![bench.wait()];
+    let inputs = RemedyInputs { lane, facts, cause, around, service };
+    if facts.row.processed_at.is_some() || inputs.only_service_at_fault() {
+        return vec![inputs.wait()];
     }
-    vec![bench.wait(), bench.retry(), bench.release(), bench.park(), bench.promote()]
+    vec![inputs.wait(), inputs.retry(), inputs.release(), inputs.park(), inputs.promote()]
 }
 
 /// Sorts the best remedy first, and those without effect last.
 pub(super) fn by_use(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Verdict>) {
-    let best = fitting(cause, verdict);
+    let best = best_remedy(cause, verdict);
     let rank = |remedy: &Remedy| {
         let helps = remedy.command.is_some() || remedy.name == "wait";
         // Parking blocks a stream rather than freeing it.
@@ -65,7 +65,7 @@ pub(super) fn by_use(remedies: &mut [Remedy], cause: &Cause, verdict: Option<Ver
 }
 
 /// The remedy for the cause if one is known, else the one that the error's verdict calls for.
-fn fitting(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
+fn best_remedy(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
     match cause {
         Cause::NeverClaimable(NeverClaimable::StateMissing) => "retry",
         Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd { .. })
@@ -98,9 +98,9 @@ impl RemedyInputs<'_> {
     /// Whether only the service is at fault: the message never failed and was tried at most once.
     ///
     /// A message with more attempts may be what crashes the instances.
-    fn healthy(&self) -> bool {
+    fn only_service_at_fault(&self) -> bool {
         let row = &self.facts.row;
-        let of_instance = match self.cause {
+        let instance_at_fault = match self.cause {
             // Attempts mean nothing here: the row is leased repeatedly until its event is stamped.
             Cause::AwaitsSequence { .. } => return !row.status.is_failed(),
             Cause::InstanceStopped { .. }
@@ -115,7 +115,7 @@ impl RemedyInputs<'_> {
             }
             _ => false,
         };
-        of_instance && row.attempts <= 1 && !row.status.is_failed()
+        instance_at_fault && row.attempts <= 1 && !row.status.is_failed()
     }
 
     /// Blocking rows that stay when the head is gone.
@@ -146,7 +146,7 @@ impl RemedyInputs<'_> {
     }
 
     /// Whether changing the row's lease or schedule cannot help, because something else holds it up.
-    fn hopeless(&self) -> bool {
+    fn held_up_by_something_else(&self) -> bool {
         match self.cause {
             Cause::NeverClaimable(never) => {
                 !matches!(never, NeverClaimable::StateMissing | NeverClaimable::LeaseWithoutEnd { .. })
@@ -164,7 +164,7 @@ impl RemedyInputs<'_> {
     }
 
     /// Whether the next claim dead-letters the row without running it, assuming the default cap.
-    fn spent(&self) -> bool {
+    fn out_of_tries(&self) -> bool {
         let row = &self.facts.row;
         self.around.promotion != Promotion::Impossible && at_cap(row)
     }
@@ -216,7 +216,7 @@ impl RemedyInputs<'_> {
     fn wait(&self) -> Remedy {
         let now = self.around.now();
         // A row that is finished or out of tries never becomes claimable for another run.
-        let runs = self.facts.row.processed_at.is_none() && !self.spent();
+        let runs = self.facts.row.processed_at.is_none() && !self.out_of_tries();
         let later = |effect: String| Remedy {
             name: "wait",
             effect,
@@ -225,7 +225,7 @@ impl RemedyInputs<'_> {
             command: None,
         };
         match self.cause {
-            Cause::RetryScheduled(at) if self.spent() => {
+            Cause::RetryScheduled(at) if self.out_of_tries() => {
                 later(format!("{} {}", at.relative_to(now), self.last_claim()))
             }
             Cause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
@@ -253,7 +253,7 @@ impl RemedyInputs<'_> {
             Cause::DeadLease(DeadLease::InstanceGone { expires: Instant::Infinity, .. }) => {
                 self.nothing("wait", "nothing changes: its lease never runs out")
             }
-            Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) if self.spent() => {
+            Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) if self.out_of_tries() => {
                 later(format!("its lease {}; then {}", runs_out(*expires, now), self.last_claim()))
             }
             Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => later(format!(
@@ -298,7 +298,7 @@ impl RemedyInputs<'_> {
                 "wait",
                 "the partition has to change hands: look in the log of the instance that still owns it, and restart that one if it hangs",
             ),
-            cause if cause.is_claimable() && self.spent() => later(self.last_claim()),
+            cause if cause.is_claimable() && self.out_of_tries() => later(self.last_claim()),
             Cause::Unclaimed(_) | Cause::DeadLease(_) => {
                 self.nothing("wait", "an instance may still take it; it can run already")
             }
@@ -307,10 +307,10 @@ impl RemedyInputs<'_> {
     }
 
     fn retry(&self) -> Remedy {
-        if self.hopeless() {
+        if self.held_up_by_something_else() {
             return self.nothing("retry", "nothing: what keeps it is neither its schedule nor its lease");
         }
-        if self.claimable_already() && !self.spent() {
+        if self.claimable_already() && !self.out_of_tries() {
             return self.nothing("retry", "nothing new: it can run already");
         }
         let row = &self.facts.row;
@@ -351,20 +351,21 @@ impl RemedyInputs<'_> {
         if self.worked_on() && row.lease_expiry.is_some() {
             return self.nothing("release", "refused: its instance is alive");
         }
-        if row.scheduled_for.is_some_and(|time| time > self.around.now()) || self.hopeless() {
+        if row.scheduled_for.is_some_and(|time| time > self.around.now()) || self.held_up_by_something_else()
+        {
             return self.nothing("release", "its lease goes, but that is not what keeps it");
         }
         if self.claimable_already() {
             return self.nothing("release", "nothing new: its lease ran out, so it can run already");
         }
-        let then = match self.spent() {
+        let then = match self.out_of_tries() {
             true => self.last_claim(),
             false => format!("it can run now; {}", self.followers()),
         };
         Remedy {
             name: "release",
             effect: format!("its lease is cleared and {then}"),
-            claimable: self.freed().map(|freed| freed + i64::from(!self.spent())),
+            claimable: self.freed().map(|freed| freed + i64::from(!self.out_of_tries())),
             still_blocked_by: self.remaining(),
             command: Some(self.command("release-lease", &[])),
         }

@@ -159,18 +159,18 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 }
 
 fn at_most_once(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let what = passing(case).filter(|_| case.once)?;
+    let what = transient_evidence(case).filter(|_| case.once)?;
     Some((Verdict::Probe, format!("{what}, but it may run once only")))
 }
 
 fn past_deadline(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let what = passing(case)?;
+    let what = transient_evidence(case)?;
     let late = case.deadline.is_some_and(|deadline| deadline <= case.now);
     late.then(|| (limits.after_retries, format!("{what}, and the deadline has passed")))
 }
 
 fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let what = passing(case)?;
+    let what = transient_evidence(case)?;
     match (case.breaker?, case.deadline) {
         (Breaker::HalfOpen, _) => {
             Some((Verdict::Probe, format!("{what}, and the breaker lets one try through")))
@@ -184,12 +184,12 @@ fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
 }
 
 fn out_of_attempts(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let what = passing(case).filter(|_| case.used_up(limits))?;
+    let what = transient_evidence(case).filter(|_| case.used_up(limits))?;
     Some((Verdict::Retry, format!("{what}{}", tried(case, limits))))
 }
 
 fn transient(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let what = passing(case)?;
+    let what = transient_evidence(case)?;
     Some((Verdict::Retry, format!("{what}{}", tried(case, limits))))
 }
 
@@ -251,7 +251,7 @@ pub(super) fn with_an_end(case: &Case<'_>, limits: Limits, why: String) -> (Verd
 }
 
 /// Finds evidence that the error is transient. The status outranks the exception, and both outrank the reason.
-fn passing(case: &Case<'_>) -> Option<String> {
+fn transient_evidence(case: &Case<'_>) -> Option<String> {
     match case.status {
         Some(408 | 429 | 500..) => return case.status.map(|status| format!("status {status}")),
         Some(_) => return None,

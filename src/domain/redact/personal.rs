@@ -89,13 +89,13 @@ const GLUED: [&str; 4] = ["name", "address", "code", "number"];
 /// Whether `key` holds personal data. Inside an object about a person (`of_person`), a plain `name` does too.
 pub(super) fn matches(key: &str, of_person: bool) -> bool {
     let mut parts: Vec<String> = if of_person { vec!["person".to_owned()] } else { Vec::new() };
-    parts.extend(words(key).iter().flat_map(|word| parted(singular(word))).map(str::to_owned));
+    parts.extend(words(key).iter().flat_map(|word| split_compound(singular(word))).map(str::to_owned));
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     let Some(last) = parts.last().filter(|last| !HARMLESS.contains(last)) else { return false };
     LAST.contains(last)
         || parts.windows(2).any(|pair| PAIRS.iter().any(|known| known == pair))
         || parts.iter().enumerate().any(|(at, word)| match *word {
-            "name" => is_persons(&parts[..at]),
+            "name" => is_personal_name(&parts[..at]),
             "address" => !parts[..at].last().is_some_and(|of| MACHINES.contains(of)),
             word => word.ends_with("phone") || word.starts_with("street"),
         })
@@ -119,7 +119,7 @@ pub(super) fn occurs_in(text: &str) -> bool {
 }
 
 /// Whether these preceding words make a name personal.
-fn is_persons(before: &[&str]) -> bool {
+fn is_personal_name(before: &[&str]) -> bool {
     match before.iter().rposition(|word| !WHOLE.contains(word)) {
         Some(at) => PERSONS.contains(&before[at]) || PARTS.contains(&before[at]),
         // Anything can have a `name`, but a `fullName` is almost always a person's.
@@ -137,7 +137,7 @@ fn singular(word: &str) -> &str {
 }
 
 /// Splits a compound such as `postcode` in two. Other words stay whole.
-fn parted(word: &str) -> impl Iterator<Item = &str> {
+fn split_compound(word: &str) -> impl Iterator<Item = &str> {
     let cut = GLUED.iter().find_map(|end| word.strip_suffix(end)).map_or(0, str::len);
     let (first, second) = word.split_at(cut);
     [first, second].into_iter().filter(|part| !part.is_empty())

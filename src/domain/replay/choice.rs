@@ -111,7 +111,11 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
                 .filter(|candidate| candidate.letter.source_id == named)
                 .collect();
             let newest = |keep: &dyn Fn(&Candidate) -> bool| {
-                of_message.iter().copied().filter(|candidate| keep(candidate)).max_by_key(|found| age(found))
+                of_message
+                    .iter()
+                    .copied()
+                    .filter(|candidate| keep(candidate))
+                    .max_by_key(|found| failure_order(found))
             };
             let ours = |candidate: &Candidate| candidate.owner != Owner::Foreign;
             let open: Vec<&Candidate> = of_message
@@ -133,7 +137,7 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
 }
 
 /// A sort key that puts the newest dead letter last.
-fn age(candidate: &Candidate) -> (crate::domain::tools::instant::Instant, Uuid) {
+fn failure_order(candidate: &Candidate) -> (crate::domain::tools::instant::Instant, Uuid) {
     (candidate.letter.dead_lettered_at, candidate.letter.dead_letter_id)
 }
 
@@ -150,24 +154,25 @@ fn choice_with_rivals(
             && other.owner != Owner::Foreign
             && replay_table(&other.letter) == replay_table(letter)
     });
-    let recovered_since = candidates.iter().map(|other| (other, age(other))).filter(|(other, at)| {
-        other.letter.source_id == letter.source_id
-            && !unrecovered(&other.letter)
-            && other.owner != Owner::Foreign
-            && replay_table(&other.letter) == replay_table(letter)
-            && *at > age(chosen)
-    });
+    let recovered_since =
+        candidates.iter().map(|other| (other, failure_order(other))).filter(|(other, at)| {
+            other.letter.source_id == letter.source_id
+                && !unrecovered(&other.letter)
+                && other.owner != Owner::Foreign
+                && replay_table(&other.letter) == replay_table(letter)
+                && *at > failure_order(chosen)
+        });
     let recovered_since =
         recovered_since.max_by_key(|(_, at)| *at).map(|(other, _)| other.letter.dead_letter_id);
-    let (mut others, mut surrendered, mut newer) = (Vec::new(), Vec::new(), None);
+    let (mut others, mut out_of_play, mut newer) = (Vec::new(), Vec::new(), None);
     for rival in rivals {
-        if rival.letter.source_table == letter.source_table && age(rival) > age(chosen) {
+        if rival.letter.source_table == letter.source_table && failure_order(rival) > failure_order(chosen) {
             newer = Some(rival.letter.dead_letter_id);
         } else if rival.is_out_of_play() {
-            surrendered.push(rival.letter.clone());
+            out_of_play.push(rival.letter.clone());
         } else {
             others.push(rival.clone());
         }
     }
-    Choice { chosen: chosen.clone(), ambiguous, others, given_up: surrendered, newer, recovered_since }
+    Choice { chosen: chosen.clone(), ambiguous, others, given_up: out_of_play, newer, recovered_since }
 }

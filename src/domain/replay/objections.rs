@@ -313,7 +313,7 @@ fn order(facts: &Facts) -> Vec<Objection> {
 }
 
 /// Describes what delayed the row before it died. A replay does not restore that.
-fn kept_back(details: &Details, rules: Rules) -> Option<String> {
+fn former_delay(details: &Details, rules: Rules) -> Option<String> {
     let what = match details.scheduled_for {
         _ if details.coalescing => "it waited to be grouped".to_owned(),
         Some(Instant::Infinity) => "it was parked".to_owned(),
@@ -339,7 +339,7 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     {
         sentences.push(format!("it goes {}", facts.place.phrase()));
     }
-    sentences.extend(kept_back(details, rules));
+    sentences.extend(former_delay(details, rules));
     match facts.table {
         Some(WorkTable::Outbox) => sentences.push(MAY_BE_DROPPED.to_owned()),
         Some(WorkTable::Inbox) if rules.follows_message && !facts.handed_over => {

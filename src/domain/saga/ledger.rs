@@ -104,7 +104,7 @@ impl Ledger {
         let is_word = !key.contains(|c: char| c.is_ascii_digit());
         self.entries += 1;
         self.total = self.total.and_then(|total| total.checked_add(amount));
-        let booked = self.booked.entry(plain(key)).or_default();
+        let booked = self.booked.entry(normalized_key(key)).or_default();
         if (is_total || is_word) && parse_uuid(key).is_err() {
             booked.sum_in.get_or_insert(line);
         }
@@ -115,7 +115,7 @@ impl Ledger {
 
     /// Compares a saga with its entry, and removes that entry from the report.
     pub fn compare(&mut self, definition: &Definition, saga: &Saga) -> Option<SagaDifference> {
-        let key = plain(&saga.saga_id);
+        let key = normalized_key(&saga.saga_id);
         if self.taken.contains(&key) {
             self.uncompared += 1;
             return None;
@@ -206,7 +206,7 @@ fn money(amount: Amount, currency: Option<&str>) -> String {
 }
 
 /// Normalizes a key, because a UUID has several spellings.
-fn plain(key: &str) -> String {
+fn normalized_key(key: &str) -> String {
     let key = key.trim();
     parse_uuid(key).map_or_else(|_| key.to_owned(), |id| id.to_string())
 }

@@ -329,7 +329,7 @@ pub fn judge(
     replies: &[ParticipantAnswer],
     late: bool,
 ) -> Result {
-    let as_it_should = |reply: &&ParticipantAnswer| match repair {
+    let is_expected = |reply: &&ParticipantAnswer| match repair {
         Repair::Compensate => reply.answer == Answer::NotDurable,
         Repair::Complete => reply.answer == Answer::Durable { unique: true },
     };
@@ -337,7 +337,7 @@ pub fn judge(
         replies.into_iter().map(|reply| reply.probe.clone()).collect::<Vec<_>>()
     };
     let (good, bad): (Vec<&ParticipantAnswer>, Vec<&ParticipantAnswer>) =
-        replies.iter().partition(as_it_should);
+        replies.iter().partition(is_expected);
     let mut known = bad.iter().any(|reply| reply.answer.why().is_none());
     let (undone, mut remains) = (names(good), names(bad));
     // Whatever the participants say, the repair is not done while the saga itself still runs, or has ended the other

@@ -55,13 +55,13 @@ fn innermost_start(text: &str) -> Option<usize> {
 }
 
 /// The maximum number of exceptions parsed from one text.
-const MOST: usize = 50;
+const MAX_EXCEPTIONS: usize = 50;
 
 /// All exceptions of a text, the innermost first, then outwards from the end of the text.
 pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
     let innermost = Exception::parse(text);
     let starts = text.match_indices(ARROW).map(|(at, arrow)| at + arrow.len());
-    let others = std::iter::once(0).chain(starts).take(MOST).map(|at| {
+    let others = std::iter::once(0).chain(starts).take(MAX_EXCEPTIONS).map(|at| {
         let text = without_number(&text[at..]).trim_start();
         let message_end = end_of_message(text);
         // In single-line text, an arrow starts the next exception.
