@@ -37,8 +37,8 @@ struct ApprovalNeeded {
     needed: bool,
 }
 
-/// Whether this action needs approval even for a single item. Ask this before an effect that our schema could not roll
-/// back once it sees the operation's size.
+/// Whether this action needs approval even for a single item. Ask this before an effect that cannot be rolled back,
+/// because our schema checks only once it knows the number of items.
 pub async fn needed(tx: &mut ReadTx<'_>, action: Action, environment: Option<&str>) -> Result<bool> {
     tx.capabilities().require_approvals()?;
     let ask = statement(sql!("record/approvals/needed.sql"))

@@ -137,7 +137,8 @@ impl Store {
         Ok(self.transact(request, Mode::Apply, end).await?)
     }
 
-    /// Runs `work` and commits, or rolls back in a dry run. `work` must write its own audit record.
+    /// Runs `work` and commits, or rolls back in a dry run. This writes no audit record, so `work` must write any that
+    /// is needed.
     pub(super) async fn transact<T>(
         &mut self,
         request: &Request,
@@ -162,15 +163,15 @@ impl Store {
             }
             Ok((_, Some((error, None)))) => Err(Attempt::Work(error)),
             Err(error) => {
-                // The record of a failure is best effort: the connection itself may be what failed.
+                // The rollback may fail too, if the connection is gone. The first error is the one to report.
                 let _ = self.rollback().await;
                 Err(Attempt::Work(self.with_missing_grants(request.action, error).await))
             }
         }
     }
 
-    /// Lists the missing grants in a permission error. A new release of the service's functions may need more than
-    /// before.
+    /// Adds the missing grants to a permission error, as hints. A new release of the service's functions may need more
+    /// than before.
     async fn with_missing_grants(&mut self, action: Action, error: Error) -> Error {
         if error.status() != ExitStatus::Forbidden {
             return error;
@@ -315,8 +316,8 @@ impl From<Attempt> for Error {
     }
 }
 
-/// Whether this failure is recorded. Usage errors and missing approval precede the change, and without our schema there
-/// is nowhere to record.
+/// Whether this failure is recorded. Usage errors, configuration errors and a missing approval come before the change.
+/// After a schema or audit error the record could not be written.
 fn leaves_record(error: &Error) -> bool {
     !matches!(
         error.status(),

@@ -92,11 +92,11 @@ pub struct Claim {
     pub table: Option<WorkTable>,
 }
 
-/// A chunk that was done.
+/// The result of one attempt at a chunk.
 #[derive(Clone, Debug)]
 pub struct Chunk {
-    /// The operation's totals after this chunk. `None` if other sessions hold the rows, or are working on earlier parts
-    /// of all its streams.
+    /// The operation's totals after this chunk. `None` if no item was settled, for example because other sessions hold
+    /// the rows or are working on earlier parts of their streams.
     pub tally: Option<Tally>,
     /// Where the next search for members begins.
     pub next: i32,
@@ -242,8 +242,8 @@ pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
 }
 
 impl Store {
-    /// Processes the next chunk: `limit` ordinals from `from`, and only those below `below`. Returns `None` if no
-    /// members remain.
+    /// Processes the next chunk: a window of `limit` ordinals that starts at the first member at or after `from` and
+    /// ends before `below`. Returns `None` if no member is left between these two.
     ///
     /// `work` returns one outcome per member, in order, and pending ones stay members. Fails with conflict (6) if the
     /// operation has ended meanwhile. Any failure rolls back the whole chunk.
@@ -339,7 +339,7 @@ pub(in crate::store) async fn settle(
         .ints(ordinals)
         .int(ordinals.first().copied().unwrap_or_default())
         .int(ordinals.last().copied().unwrap_or_default());
-    // The operation is locked from here on.
+    // This statement locks the operation's row until the commit, so it comes late.
     let end = Inline::new(sql!("record/bulk/end_chunk.sql"))
         .id(operation)
         .int(count(ItemResult::Done))

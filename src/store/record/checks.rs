@@ -50,7 +50,6 @@ pub struct Approvals {
     pub broken_by: Option<String>,
 }
 
-/// Looks for operations that await or bypassed approval.
 pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
     require_records(tx)?;
     tx.capabilities().require_approvals()?;

@@ -26,7 +26,7 @@ pub async fn of_letters(
     may_be_unknown: bool,
 ) -> Result<BTreeMap<Uuid, Vec<MessageSaga>>> {
     let mut of: BTreeMap<Uuid, Vec<MessageSaga>> = BTreeMap::new();
-    // For example, there are only projection items, which never depend on a saga.
+    // The list is empty when there are only projection items, for example, which never depend on a saga.
     if letters.is_empty() {
         return Ok(of);
     }

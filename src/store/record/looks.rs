@@ -36,7 +36,8 @@ impl Store {
     }
 
     async fn try_to_record(&mut self, service: &str, request: &Request, messages: Option<u64>) -> Result<()> {
-        // With a single service, use the scope's name. Shared dead letters may be stored under another one.
+        // With a single service, take its name from the scope. If dead letters are shared, `service` may name another
+        // schema.
         let named = match self.scope().several() {
             true => Some(service.to_owned()),
             false => self.scope().single()?.map(str::to_owned),

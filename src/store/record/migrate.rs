@@ -1,4 +1,4 @@
-//! Our own schema and the stand-alone Whizbang schema: what is applied, and applying it.
+//! Reads and applies the migrations of our own schema and of the stand-alone Whizbang schema.
 //!
 //! A run is one transaction: the lock, the schemas, every migration, the bookkeeping and the audit record.
 
@@ -227,7 +227,7 @@ fn migration_failure(error: MigrateError) -> Error {
 
 impl Store {
     /// Atomically applies and records our pending migrations and, if `with_service`, those of a stand-alone Whizbang
-    /// schema. Returns one outcome per pending migration.
+    /// schema. Returns one outcome per pending migration, after that of the stand-alone schema if there is one.
     ///
     /// Fails with schema (7) if a newer program migrated the database, and with conflict (6) if another run outlasts
     /// the lock timeout.

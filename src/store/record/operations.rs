@@ -18,7 +18,6 @@ impl AuditedTx<'_> {
     }
 }
 
-/// Begins the record of an operation.
 pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -> Result<()> {
     let service = tx.capabilities().service.clone();
     // A migration may find no service.
@@ -197,7 +196,7 @@ struct TransactionStatus {
     status: Option<String>,
 }
 
-/// `committed`, `aborted`, `in progress`, or nothing when the server has forgotten.
+/// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the transaction.
 pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
     let status = statement(sql!("record/operations/transaction_status.sql")).bind(xid.to_owned());
     let fate: TransactionStatus = tx.row("learn what became of the change", status).await?;

@@ -112,7 +112,7 @@ fn item_fate(
     handled: &BTreeSet<Uuid>,
     deletions: &Deletions,
 ) -> ItemFate {
-    // Such a recovery into the outbox stores the event before sending, so the event proves nothing.
+    // A recovery that links the message stores an outbox event before it is sent, so the event proves nothing.
     let by_recovery = letter.is_some() && item.source_table.as_deref() == Some("outbox");
     let evident = row.as_ref().is_some_and(|row| row.evident) && !by_recovery;
     let recovering = letter == Some(RecoveryStatus::RECOVERING);
@@ -152,7 +152,7 @@ fn item_fate(
     }
 }
 
-/// The messages that are gone and that a receptor has handled since.
+/// The messages among `gone` that a receptor has handled since the operation began.
 async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>> {
     let (Some(since), true) = (
         gone.iter().map(|item| item.started_at).min(),

@@ -102,7 +102,7 @@ pub async fn of_sagas(
 #[derive(Clone, Debug, FromRow)]
 pub struct Holding {
     pub operation_id: Uuid,
-    /// How it holds them.
+    /// `promote`, `park` or `hold`.
     pub action: String,
     /// The ids that it was given.
     pub ids: Vec<Uuid>,
@@ -113,7 +113,6 @@ pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding
     tx.rows("look up what is held", statement(sql!("record/repairs/held.sql")).bind(operation)).await
 }
 
-/// Everything needed to start a repair.
 #[derive(Clone, Copy, Debug)]
 pub struct RepairAttempt<'b> {
     pub key: &'b Key,
@@ -142,7 +141,7 @@ impl Refusal {
 }
 
 impl Store {
-    /// Commits a repair as started, unless the saga moved since or another session was first.
+    /// Commits a repair as started, unless the saga has changed since the decision or another session was first.
     pub async fn start_repair(
         &mut self,
         request: &Request,

@@ -42,7 +42,7 @@ pub struct PrunedPart {
     pub operation_id: Uuid,
     /// How many items have lost their images.
     pub images: i64,
-    /// How many have kept them.
+    /// How many items have kept their images.
     pub kept: i64,
     /// Why the part was skipped: `kept`, `in-use`, or `changed` if its items no longer match the audit record.
     pub refused: Option<String>,

@@ -78,7 +78,7 @@ pub async fn done(
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct LastChange {
     pub id: Uuid,
-    /// Whether the actor has undone something since, which means that there was a later change.
+    /// Whether the actor made a later change, for example one that was already undone.
     pub is_older: bool,
 }
 

@@ -31,7 +31,7 @@ pub struct Scheduled {
     pub waits: WaitReason,
     /// Tries so far, capped at the number where the delay stops growing.
     pub tries: i32,
-    /// The interval of [`ahead_bounds`] that contains the scheduled time, or `None` when parked.
+    /// The index of the interval of [`ahead_bounds`] that contains the scheduled time, or `None` when parked.
     pub bucket: Option<usize>,
     pub count: i64,
     pub next: Instant,

@@ -1,4 +1,4 @@
-//! Runs the operators' own SQL from the configuration file, on tables specific to their service.
+//! Runs the operators' own SQL from the configuration file, which uses tables that only their service has.
 //!
 //! This is the only SQL that does not come from our files. Each query is a single statement in a read-only transaction
 //! with its own time limit, and errors are attributed to that query. Only the effect of a repair may write.
@@ -98,7 +98,8 @@ fn is_invalid_query(error: &Error) -> bool {
     error.status() == ExitStatus::Config || code.is_some_and(wrong)
 }
 
-/// Runs a repair statement and returns the number of affected rows. Only the arguments it refers to are bound, as text.
+/// Runs a repair statement and returns the number of affected rows. The arguments are bound as text, up to the highest
+/// one that it refers to.
 pub(in crate::store) async fn effect(
     tx: &mut AuditedTx<'_>,
     sql: &str,

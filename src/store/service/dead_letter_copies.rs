@@ -113,8 +113,7 @@ struct Count {
     count: i64,
 }
 
-/// Counts the dead letters at the start of an export. Takes the same parameters as [`page`], and times out after two
-/// seconds.
+/// Counts the dead letters that [`page`] will return over a whole export. Times out after two seconds.
 pub async fn count(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,

@@ -18,15 +18,15 @@ pub struct Server {
     /// 150014 for 15.14.
     pub version_number: i32,
     pub tls: bool,
-    /// TLSv1.3, ..
+    /// For example `TLSv1.3`.
     pub tls_version: Option<String>,
     pub tls_cipher: Option<String>,
-    /// Over a Unix socket.
+    /// Whether the connection uses a Unix socket.
     pub local: bool,
     /// The role that the session acts as.
     pub role: String,
     pub superuser: bool,
-    /// A standby.
+    /// Whether the server is a standby.
     pub in_recovery: bool,
     /// Whether transactions of this session refuse changes by default.
     pub read_only: bool,
@@ -130,8 +130,8 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
     Ok(Indexes { missing, invalid })
 }
 
-/// Whether the index applies to this schema. The table must have its columns, and of a projection's two counters only
-/// the deciding one is indexed (facts §1.4).
+/// Whether the index applies to this schema. The table must have its columns, and where projections count `failures`,
+/// no index on `attempts` is needed (facts §1.4).
 fn is_wanted(tx: &ReadTx<'_>, wanted: &RecommendedIndex) -> bool {
     let has = |column| tx.capabilities().column(wanted.table, column);
     let superseded = wanted.columns == ["attempts"] && has("failures");
@@ -171,8 +171,8 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     tx.row("look for inbox rows without a state row", find).await.map(Some)
 }
 
-/// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no positions, or if
-/// only a part was read and it has none, which proves nothing.
+/// Finds waiting outbox rows without an emission position. Returns `None` if the schema has no positions, or if only a
+/// part of the table was read and no such row was in it.
 pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>> {
     if !tx.capabilities().column("wh_outbox", "emission_position") {
         return Ok(None);

@@ -63,7 +63,7 @@ impl Place {
         Self::Events,
     ];
 
-    /// As a word: `dead-letters`, `outbox`, `inbox`, `perspective` or `events`.
+    /// Returns `dead-letters`, `outbox`, `inbox`, `perspective` or `events`.
     pub const fn name(self) -> &'static str {
         match self.table() {
             Some(table) => table.name(),
@@ -103,7 +103,7 @@ pub struct Hit {
     pub at: Instant,
     /// Whether the text is its id.
     pub by_id: bool,
-    /// Where the text occurs in the message, or `None` if it occurs in the error.
+    /// Where the text occurs in the message, or `None` if the hit is by error or by id.
     pub inside: Option<TextMatch>,
     /// The start of the error text.
     pub error: Option<String>,

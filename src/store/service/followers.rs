@@ -12,8 +12,8 @@ const ROWS: i64 = 10_000;
 
 /// Reads the rows of these streams in one table. Inbox rows never wait for each other (facts §4).
 ///
-/// Returns `None` if there are too many or the query takes over half a second, because era C has no index on all rows
-/// of an outbox stream.
+/// Returns `None` if there are too many, or if the query takes over half a second. It can be slow because era C has no
+/// index on all rows of an outbox stream.
 pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<Option<Vec<QueuedRow>>> {
     if of.is_empty() {
         return Ok(Some(Vec::new()));

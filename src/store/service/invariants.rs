@@ -22,7 +22,8 @@ use crate::store::postgres::read::{ReadTx, Statement, statement};
 
 /// The maximum number of rows read per query. Nothing is known about rows beyond it.
 const MOST: i64 = 10_000;
-/// How far ahead to warn that an inbox row will be deleted, unless the service's retention is that short anyway.
+/// How far ahead to warn that an inbox row will be deleted. A quarter of the service's retention is used if that is
+/// shorter.
 const MARGIN: Duration = Duration::from_secs(86_400);
 
 #[derive(Clone, Debug)]

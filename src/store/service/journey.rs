@@ -22,7 +22,7 @@ pub const REACHES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
 /// A search stops at this many rows.
 const ENOUGH: usize = 200;
 
-/// A message with its metadata and hops.
+/// A message id, and a JSON array of its metadata and hops.
 type Headers = (Uuid, Json<Value>);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +50,7 @@ fn headers(tx: &ReadTx<'_>, place: Place, [first, last]: [Uuid; 2], text: &str) 
     statement(sql).bind(first).bind(last).bind(quoted[1..quoted.len() - 1].to_owned()).bind(ENOUGH as i64)
 }
 
-/// The correlation of a message. The work of a projection has that of its event.
+/// The correlation of a message. A projection item has the correlation of its event.
 pub async fn correlation(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Correlation>> {
     let id = trace.event_id().unwrap_or(trace.message_id);
     let dead = trace.dead.iter().find(|row| row.letter.source_id == id);
@@ -78,7 +78,7 @@ pub async fn related(
     let mut related = Related::default();
     for reach in REACHES {
         let left = end.saturating_duration_since(Clock::now());
-        // A shorter limit could cancel the statement that lifts it.
+        // A shorter time limit could cancel the very statement that resets the limit.
         if left < Duration::from_millis(20) {
             break;
         }

@@ -28,7 +28,7 @@ pub struct Park {
 impl Park {
     /// Whether `row` is still as this park left it.
     ///
-    /// A different schedule means that someone else changed it. So does a claim in between, even with the same
+    /// A different schedule means that someone else changed it. So does a different attempt count, even with the same
     /// schedule, because parked rows are never claimed.
     pub fn holds(&self, row: &WorkRow) -> bool {
         self.message_id == row.message_id

@@ -41,11 +41,11 @@ const REPAIR_VERBS: [&str; 3] = ["compensate", "complete", "reconcile"];
 /// Verbs that write findings.
 const FINDING_VERBS: [&str; 2] = ["invariant check", "finding resolve"];
 
-/// The verb of an approver, who may have no other.
+/// The verb for approving plans. An approver needs no other verb.
 pub const APPROVE: &str = "approve";
 
-/// Sends the notifications that the service's functions queue during a change. Without this privilege, the service
-/// sends them a little later.
+/// The verb for sending the notifications that the service's functions queue during a change. Without its privileges,
+/// the service sends them a little later.
 pub const RING: &str = "ring";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,12 +95,12 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     WORK.iter().for_each(|name| table("undo", name, &["INSERT", "UPDATE", "DELETE"]));
     table("undo", "wh_dead_letters", &["INSERT", "UPDATE", "DELETE"]);
     table("undo", "wh_message_deduplication", &["UPDATE"]);
+    // A purge needs UPDATE too, because it locks the rows before it deletes them.
     for verb in DEAD_LETTER_VERBS {
         table(verb, "wh_dead_letters", &["UPDATE"]);
     }
     table("edit", "wh_dead_letters", &["DELETE"]);
     table("import", "wh_dead_letters", &["INSERT"]);
-    // Purged rows are locked before they are deleted.
     table("purge", "wh_dead_letters", &["DELETE"]);
     table("restore", "wh_dead_letters", &["INSERT"]);
     for verb in FINDING_VERBS {
@@ -235,7 +235,7 @@ fn by_object<'a>(privileges: impl Iterator<Item = &'a Privilege>) -> Vec<(String
         .collect()
 }
 
-/// Schemas first: without them the rest is of no use.
+/// The order of the GRANTs. Schemas come first, because the other privileges are of no use without them.
 const KINDS: [&str; 4] = ["schema", "table", "sequence", "function"];
 
 const ORDER: [&str; 6] = ["USAGE", "SELECT", "INSERT", "UPDATE", "DELETE", "EXECUTE"];

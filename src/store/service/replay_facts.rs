@@ -192,7 +192,7 @@ impl Surroundings {
     }
 }
 
-/// Looks at the streams of these dead letters.
+/// Reads what waits before and behind these dead letters in their streams.
 pub async fn surroundings(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,
@@ -287,8 +287,8 @@ struct Death {
     error_text: Option<String>,
 }
 
-/// Counts how often each message died with the same source, signature and generation as last time. This includes dead
-/// letters that we replayed and the service has since deleted.
+/// Counts, for each of these dead letters, how often its message died with the same source table, signature and
+/// generation. This includes dead letters that we replayed and the service has since deleted.
 pub async fn deaths(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,

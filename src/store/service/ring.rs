@@ -24,7 +24,7 @@ pub const DEAD_LETTER: &str = "deadletter";
 pub enum Rung {
     /// The owner of every stream.
     Owners,
-    /// All live instances, with their count. Used if a row has no stream or its stream has no live owner.
+    /// All live instances, with their count. Used if no live owner is known for a row.
     Everyone(usize),
     /// No instance is alive, so the rows wait until one starts and polls.
     Nobody,
@@ -42,8 +42,8 @@ impl Rung {
     }
 }
 
-/// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`) or a stream has no live
-/// owner.
+/// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a stream has no live
+/// owner, or the service assigns partitions instead of streams.
 pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uuid>]) -> Result<Rung> {
     let owned: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let owned: Vec<Uuid> = owned.into_iter().collect();

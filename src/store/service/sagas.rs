@@ -1,4 +1,5 @@
-//! Reads sagas with the configured queries. Each function runs one such query and needs its own transaction.
+//! Reads sagas with the configured queries. A failing query aborts the transaction, so give each call its own or use
+//! the `_apart` functions.
 
 pub mod messages;
 
@@ -105,7 +106,7 @@ pub async fn steps(tx: &mut ReadTx<'_>, definition: &Definition, saga_id: &str) 
 const MOST_STEPS: i64 = 10_000;
 
 /// Runs an SQL probe with the saga id as text in `$1`. The probe returns one row with a `durable` column and optionally
-/// `unique`. Other columns are returned as JSON.
+/// `unique`. If the answer can be read, the whole row is also returned as JSON.
 pub async fn ask(
     tx: &mut ReadTx<'_>,
     probe: &str,

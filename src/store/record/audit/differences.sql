@@ -1,10 +1,10 @@
 -- needs: whizbang_operator
--- Finds audit records that disagree with their own columns, their operation or its items, oldest first. An operation
--- may have one record per chunk, and only the last says how it ended. Verify the hashes first, because this parses the
--- bodies as JSON.
+-- Finds the oldest audit record that disagrees with its own columns, its operation or the items. An operation may have
+-- one record per chunk, and only the last says how it ended. Verify the hashes first, because this parses the bodies as
+-- JSON.
 --
 -- Pruned items are compared with the records of the prunes, each of which starts from the result of the previous one.
--- They are skipped unless all of those records are verified.
+-- The items are not compared until all of those records are verified.
 -- $1 first record  $2 last record  $3 the last verified record (null: all are verified)
 SELECT a.sequence, a.operation_id,
        CASE

@@ -25,7 +25,7 @@ pub struct Canary {
     pub left_to_do: i64,
     /// The number of messages released to the workers.
     pub done: i64,
-    /// Whether later members were started, which means that the canary passed.
+    /// Whether members outside the canary were started, which means that the canary passed.
     pub passed: bool,
     /// A further canary gets ordinals below this one.
     pub first: i32,
@@ -63,7 +63,7 @@ pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<
 }
 
 impl Store {
-    /// Runs `choose_canary` for an operation that was planned without a canary.
+    /// Runs `choose_canary` in its own transaction, to add canary members to an operation that is already planned.
     pub async fn choose_canary(&mut self, request: &Request, count: u32) -> Result<usize> {
         let chosen = self.transact(request, Mode::Apply, async |tx| choose_canary(tx, count).await).await;
         chosen.map_err(Into::into)

@@ -1,7 +1,8 @@
 -- needs: wh_dead_letters, whizbang_operator
 -- with: service/dead_letters/passing.sql
 -- Like choose_dead_letters.sql, with one dead letter per message: the newest unrecovered one or, if recovered messages
--- are included, the newest. One that the service holds because a newer one arrived counts as recovered (facts §6.32).
+-- are included, the newest. A dead letter that the service holds because a newer one arrived counts as recovered
+-- (facts §6.32).
 -- $18 operation  $19 include recovered messages  $20 the service holds older dead letters
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
 SELECT $18, row_number() OVER (ORDER BY d.stream_id, d.event_id COLLATE "C", d.source_id, d.dead_letter_id) - 1,

@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
 -- Stores the rows parked by a stream's quarantines as members, in the order of parking. Skips rows that we have
--- rescheduled or moved since. Rows that a release had to leave parked are selected again by the next.
+-- rescheduled or moved since. Rows that a release had to leave parked are selected again by the next release.
 -- $1 operation  $2 service  $3 stream
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
 SELECT $1, row_number() OVER (ORDER BY p.operation_id, p.ordinal) - 1, p.message_id,

@@ -1,6 +1,6 @@
 -- needs: wh_outbox, wh_inbox, wh_perspective_events, whizbang_operator
--- Stores work rows and their followers as members. They go last first, because followers stay blocked while the head
--- exists. Inbox rows block nothing, so they have no followers.
+-- Stores work rows and their followers as members. They are in reverse order, because followers stay blocked while the
+-- head exists. Inbox rows block nothing, so they have no followers.
 -- $1 operation  $2 the heads  $3 work tables (null: all)
 WITH outbox AS MATERIALIZED (
     SELECT w.message_id, w.stream_id, w.created_at FROM wh_outbox AS w

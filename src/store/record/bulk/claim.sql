@@ -1,11 +1,13 @@
 -- needs: whizbang_operator
 -- Locks the next members that nobody else is working on. The row lock is the whole claim, and ends with the
--- transaction. Every result row has the first remaining ordinal, which is returned alone if others hold all members.
+-- transaction. Every result row has the first remaining ordinal. If other sessions hold all members in the range, the
+-- result is one row with only that ordinal.
 --
 -- A member is "taken" only if every earlier member of its stream is done or in this claim, because two transactions
 -- must not replay parts of one stream at once.
 --
--- This uses a range instead of LIMIT, with which the planner, not knowing how many remain, would sort them all.
+-- This uses a range instead of LIMIT. The planner does not know how many members remain, and with LIMIT it would sort
+-- them all.
 -- $1 operation  $2 from this ordinal on  $3 how many ordinals  $4 only below this ordinal
 WITH first AS MATERIALIZED (
     SELECT m.ordinal

@@ -84,7 +84,7 @@ struct MemberRow {
     at: Option<Instant>,
     #[sqlx(default)]
     hash: Option<i64>,
-    /// Omitted for a dead letter if one of the previous [`RECENT_ERRORS`] members has the same text.
+    /// This is `None` for a dead letter if one of the previous [`RECENT_ERRORS`] members has the same text.
     error_text: Option<String>,
 }
 
@@ -135,7 +135,8 @@ struct MemberGroup {
     span: Span,
 }
 
-/// A read-only version of [`seen`] that counts the would-be members. Returns `None` if that requires storing them.
+/// A read-only version of [`seen`] that counts what would be selected. Returns `None` if the members can only be
+/// counted after they are stored.
 pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Kinds>> {
     let (filter, sweep, finished): (&DeadLetterFilter, Option<&String>, bool) = match members {
         // A message that died several times is counted several times.

@@ -1,5 +1,6 @@
 -- needs: wh_dead_letters
--- The instances whose newest dead letter is not of the newest generation. No index helps, so one scan covers all.
+-- The instances whose newest dead letter is not of the newest generation. No index helps, so all instances are checked
+-- in one scan.
 -- $1 instances  $2 the newest generation
 SELECT newest.id
 FROM (

@@ -1,6 +1,6 @@
 -- needs: wh_outbox, wh_perspective_events, whizbang_operator
--- Turns the staged ids of a promote into members, each stream last first as in choose_tails.sql. Inbox rows block
--- nothing.
+-- Turns the staged ids of a promote into members, with each stream in reverse order as in choose_tails.sql. Inbox rows
+-- block nothing.
 -- $1 operation
 WITH given AS (
     DELETE FROM whizbang_operator.members AS m WHERE m.operation_id = $1 RETURNING m.ordinal, m.id

@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- A page of an operation's members. This uses a range instead of LIMIT, with which the planner, not knowing how many
--- there are, would sort them all.
+-- A page of an operation's members. This uses a range instead of LIMIT. The planner does not know how many members
+-- there are, and with LIMIT it would sort them all.
 -- $1 operation  $2 from this ordinal on  $3 how many ordinals
 WITH first AS MATERIALIZED (
     SELECT m.ordinal

@@ -1,6 +1,6 @@
 -- needs: whizbang_operator
--- Counts an operation's items by result, pending last. Done items are already counted, and an index covers the rest.
--- Items that a replay handed to the service are stored as done but reported as pending.
+-- Counts an operation's items by result and code. The operation's row has the number of done items, and an index covers
+-- the other items. Items that a replay handed to the service are stored as done but reported as pending.
 -- $1 operation
 WITH handed_over AS (
     SELECT i.code, count(*) AS count, (array_agg(i.message ORDER BY i.ordinal))[1] AS message

@@ -33,7 +33,6 @@ pub async fn results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultG
     tx.rows("look at the items", results).await
 }
 
-/// An operation and its progress.
 #[derive(Clone, Debug, FromRow)]
 pub struct Operation {
     pub action: String,

@@ -43,7 +43,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
             Next::Held => "held by an operator",
             Next::Interrupted => "in a recovery that began and did not end",
             Next::InQueue => "back in their queues, from which their messages run",
-            // An objection says so already.
+            // Each of these already gets an objection of its own.
             Next::GivenUp | Next::Done => continue,
             next => next.shown(),
         };

@@ -1,7 +1,6 @@
 -- needs: whizbang_operator
--- Partly done operations that nobody is working on, latest first. No chunk is running, and the pause since the last one
--- is too long. A normal pause is at most a minute, or rarely up to an hour when waiting for a canary or the service's
--- backlog.
+-- Partly done operations that nobody is working on, latest first. No chunk is running, and the last audit record is
+-- over a minute old. An operation that waits for a canary or for the service's backlog may pause for an hour.
 -- $1 service
 SELECT o.operation_id, o.action, o.pending, last.at AS last_at
 FROM whizbang_operator.operations AS o

@@ -1,5 +1,5 @@
--- Whether our schema and its bookkeeping are there, and every Whizbang table of the database. From the
--- catalog, which needs no privilege.
+-- Checks whether our schema and its bookkeeping exist, and lists every Whizbang table of the database. It reads only
+-- the catalog, which needs no privilege.
 SELECT
     EXISTS (SELECT FROM pg_namespace WHERE nspname = 'whizbang_operator') AS schema_exists,
     EXISTS (

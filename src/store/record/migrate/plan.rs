@@ -7,7 +7,7 @@ use crate::error::{Error, Result};
 use crate::store::postgres::names::quoted;
 use crate::store::service::whizbang_schema::{self, Shape};
 
-/// The service may have started since the script was printed.
+/// Stops the script if an instance is alive. The service may have started since the script was printed.
 const NO_SERVICE: &str = "DO $$
 BEGIN
     IF EXISTS (SELECT FROM wh_service_instances WHERE last_heartbeat_at > now() - interval '10 minutes') THEN

@@ -1,5 +1,5 @@
-//! What `--stand-alone` does to a database: creates an empty Whizbang schema, or brings one up to date that an earlier
-//! version of this program made.
+//! What `--stand-alone` does to a database: creates an empty Whizbang schema, or upgrades one that an earlier version
+//! of this program created.
 
 use serde_json::Value;
 use sqlx::FromRow;
@@ -97,7 +97,7 @@ impl StandAlone {
         matches!(self.task, Task::Refuse { .. })
     }
 
-    /// The manual steps that an upgrade leaves.
+    /// What the operator still has to do after an upgrade.
     fn warnings(&self) -> Vec<String> {
         match self.task {
             Task::TakeOver(_) => {

@@ -1,5 +1,5 @@
 -- needs: whizbang_operator
--- Ends a single-transaction operation. It is a separate statement because items cannot be added afterwards.
+-- Ends an operation that has no chunks. It is a separate statement because items cannot be added afterwards.
 -- $1 operation  $2 state  $3 error  $4 parameters  $5.. totals: matched, done, skipped, failed, pending
 UPDATE whizbang_operator.operations AS o SET
     state = $2, settled_at = clock_timestamp(), error = $3, parameters = $4,

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, whizbang_operator
--- An operation's done items that were not undone, each with its message's newest dead letter since then. Those in
--- between are its lineage. The status is that of the newest dead letter, or else of the item's own.
+-- An operation's done items that were not undone, each with its message's newest dead letter since then. "incarnations"
+-- counts all dead letters since then. The status is that of the newest dead letter, or else of the item's own.
 -- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text
 SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS message_type, o.action, o.started_at,
        coalesce((i.after ->> 'attempts')::int, (i.before ->> 'attempts')::int, 0) AS attempts,

@@ -8,7 +8,7 @@ JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
 LEFT JOIN wh_perspective_events AS w ON w.event_work_id = i.message_id
 CROSS JOIN LATERAL (SELECT coalesce(i.before -> 'envelope' ->> 'event_id', i.before ->> 'event_id')) AS named (id)
 LEFT JOIN LATERAL (
-    -- The cursor has since passed the event, and is not due to rewind past it.
+    -- The cursor has reached the event since the operation began, and no rewind is pending.
     SELECT true AS cursor
     FROM wh_event_store AS e
     JOIN wh_perspective_cursors AS c ON c.stream_id = e.stream_id

@@ -1,6 +1,7 @@
 -- needs: whizbang_operator
 -- Starts a repair, or restarts one that is still in the expected state. Returns no row if another session was first.
--- The external or partial effects of an earlier attempt may remain, however this one ends.
+-- "outside" carries over that an earlier attempt may have left external or partial effects, whatever becomes of this
+-- attempt.
 -- $1 key  $2 service  $3 saga  $4 saga id  $5 invariant  $6 action  $7 version of the saga  $8 operation
 -- $9 the state that was seen (null: there was none)
 INSERT INTO whizbang_operator.repairs AS r

@@ -2,7 +2,7 @@
 -- also with: service/shapes/no_dead_letters.sql
 -- Items whose images an unpark, replay or undo may still need, because their messages are in a work table or are dead
 -- and unrecovered.
--- $1 operations  $2 their chunks, one entry a part
+-- $1 operations  $2 their chunks (one entry per part in both)
 SELECT i.operation_id, i.chunk, i.ordinal
 FROM unnest($1::uuid[], $2::int[]) AS part (id, chunk)
 CROSS JOIN LATERAL (

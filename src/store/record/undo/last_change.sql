@@ -1,7 +1,7 @@
 -- needs: whizbang_operator
 -- An actor's last operation that changed something and was not undone. Runbook steps count as separate changes, while
--- other child operations are undone with their parent. "is_older" means that a later change was already undone, so this
--- may not be the one that the actor has in mind.
+-- other child operations are undone with their parent. "is_older" means that the actor made a later change, for example
+-- one that was already undone, so this may not be the one that the actor has in mind.
 -- $1 actor  $2 service
 SELECT o.operation_id AS id, EXISTS (
            SELECT FROM whizbang_operator.operations AS u

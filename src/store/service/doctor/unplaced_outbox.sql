@@ -1,6 +1,6 @@
 -- needs: wh_outbox.emission_position
--- Counts waiting outbox rows without a position and returns the earliest. They never compare as behind the last
--- published position, so they may be published twice (facts §4).
+-- Counts waiting outbox rows without a position and returns the earliest. A comparison with the last published position
+-- never shows them as published, so they may be published twice (facts §4).
 WITH unplaced AS (
     SELECT w.message_id, w.created_at FROM wh_outbox AS w WHERE w.processed_at IS NULL AND w.emission_position IS NULL
 )

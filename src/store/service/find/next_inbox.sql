@@ -1,6 +1,6 @@
 -- with: service/shapes/inbox_*.sql
--- The next batch of inbox rows to search, newest first. A row without state waits forever (facts §1.3) and is searched
--- as a waiting row. This CTE is prepended to having.sql and planned with it.
+-- The next batch of inbox rows to search, newest first. A row without state (facts §1.3) has no schedule, so it is
+-- searched when $5 is false. This CTE is prepended to having.sql and planned with it.
 -- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped
 -- $5 true: failed, parked or scheduled rows; false: all others
 , next AS MATERIALIZED (

@@ -1,5 +1,5 @@
 -- needs: wh_event_store, wh_dead_letters
--- The projection work that died of some events, using the stream index.
+-- Finds the projection items of these events that became dead letters, using the stream index.
 -- $1 events
 SELECT DISTINCT d.source_id AS id
 FROM wh_dead_letters AS d

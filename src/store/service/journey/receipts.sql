@@ -1,4 +1,4 @@
 -- needs: wh_message_deduplication
--- When the service first saw some messages arrive.
+-- When each of these messages first arrived at the service.
 -- $1 messages
 SELECT d.message_id, d.first_seen_at FROM wh_message_deduplication AS d WHERE d.message_id = ANY ($1)

@@ -1,8 +1,8 @@
 -- needs: wh_outbox, wh_dead_letters, wh_event_store
 -- Finds the waiting rows around outbox messages in their streams, and whether later events are still waiting. All
--- streams are read together, because without idx_outbox_stream_run this takes a scan. Rows awaiting coalescing are not
--- in that index, but they are scheduled, so idx_outbox_scheduled_for finds them. A UUID's version digit is its 15th
--- character.
+-- streams are read together, because each query scans the table if idx_outbox_stream_run is missing. Rows awaiting
+-- coalescing are not in that index, but they are scheduled, so idx_outbox_scheduled_for finds them. A UUID's version
+-- digit is its 15th character.
 -- $1 dead letters  $2 instances that are alive  $3 scan instead of using the index  $4 their streams
 WITH dead AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_id, d.stream_id

@@ -1,5 +1,5 @@
 -- needs: wh_active_streams
--- Whether there is a stream that none of the live instances owns: ringing its owner would wake nobody.
+-- Whether one of these streams has no live owner, so that notifying its owner would wake nobody.
 -- $1 streams  $2 live instances
 SELECT EXISTS (
     SELECT FROM unnest($1::uuid[]) AS asked (id)

@@ -13,8 +13,8 @@ struct ReleasedCount {
 
 /// Calls the service's function that releases every dead letter held for this error, staggered by `stagger` seconds.
 ///
-/// Fails with conflict (6) unless exactly `expected` are released. Unrecorded rows must not change, and retrying one by
-/// one would only rewrite all of them each time.
+/// Fails with conflict (6) unless exactly `expected` are released. Rows that we have not recorded must not change. A
+/// retry item by item would not help, because each call releases them all.
 pub async fn release(tx: &mut AuditedTx<'_>, fingerprint: &str, stagger: i32, expected: usize) -> Result<()> {
     let release =
         statement(sql!("service/writes/campaigns/release.sql")).bind(fingerprint.to_owned()).bind(stagger);

@@ -24,7 +24,7 @@ use crate::store::postgres::read::{ReadTx, Statement, statement};
 pub enum Decision {
     /// Keep it from the service's recovery.
     Hold,
-    /// Settle it for good.
+    /// Mark it as given up, so that it is never retried.
     GiveUp,
     /// Let the service recover it.
     Recover,
@@ -181,7 +181,8 @@ pub(super) async fn left(tx: &mut ReadTx<'_>, ids: &BTreeSet<Uuid>) -> Result<BT
     Ok(states.into_iter().map(left).collect())
 }
 
-/// When dead letters were due before one of our operations held them or gave them up. Others are omitted.
+/// Looks up when dead letters were due before one of our operations held them or gave them up. Other dead letters are
+/// omitted.
 pub async fn before_keeping(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Option<Instant>>> {
     if !tx.capabilities().operator_schema {
         return Ok(BTreeMap::new());

@@ -1,7 +1,7 @@
 //! Older dead letters that are settled when their message gets a new one.
 //!
-//! Since October 2026, a trigger changes the recovered ones to held (facts §1.9, §6.32). Code that inserts a dead
-//! letter must preserve or record them.
+//! Since October 2026, a trigger changes those that are recovering or recovered to held (facts §1.9, §6.32). Code that
+//! inserts a dead letter must preserve or record them.
 
 use serde_json::Value;
 use sqlx::FromRow;

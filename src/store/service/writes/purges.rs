@@ -1,4 +1,4 @@
-//! Purging finished dead letters, and bringing them back from the record.
+//! Purges finished dead letters, and restores them from the record.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -52,8 +52,8 @@ pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BT
     Ok(found.into_iter().map(|row| (row.dead_letter_id, row)).collect())
 }
 
-/// Reinserts purged dead letters that do not exist, and returns their ids. Fails (1) if a stored row differs from the
-/// record.
+/// Reinserts purged dead letters, skipping those that exist again, and returns their ids. Fails (1) if a stored row
+/// differs from the record.
 pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = purged.iter().map(|purged| purged.message_id).collect();
     let others = linked::look(tx, &messages).await?;

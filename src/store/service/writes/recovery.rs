@@ -57,7 +57,8 @@ pub async fn recover(
 ) -> Result<()> {
     let letters: Vec<Uuid> = replays.iter().map(|one| one.dead_letter_id).collect();
     if table == WorkTable::Outbox {
-        // The message keeps its own priority. The last argument only affects rows that we insert ourselves.
+        // The message keeps its own priority. The `false` ("restore the priority") only affects rows that we insert
+        // ourselves.
         Images::of(
             concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/replay/completed.sql")),
             |give| about(give, replays).bind(false),
@@ -106,8 +107,8 @@ pub async fn recover(
     compared::expect_no_deviations(tx, linked).await
 }
 
-/// Makes dead letters due so that the running service recovers them, since only it knows what an inbox message is.
-/// Their recovery attempts are reset, because with none left they would be held immediately.
+/// Makes dead letters due so that the running service recovers them, since only it knows an inbox message's handler and
+/// whether it is an event. Their recovery attempts are reset, because with none left they would be held immediately.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
     let pending = statement(sql!("service/writes/replay/make_pending.sql")).bind(letters.to_vec()).bind(true);
     tx.execute("make the dead letters pending", pending).await?;

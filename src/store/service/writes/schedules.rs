@@ -1,4 +1,4 @@
-//! The schedules, leases and times of work rows.
+//! Changes the schedules, leases and arrival times of work rows.
 
 use std::collections::BTreeSet;
 

@@ -137,7 +137,7 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     }))
 }
 
-/// Puts in a row that belongs to no stream and that nobody may claim.
+/// Inserts an outbox row that belongs to no stream and that nobody may claim.
 async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
     let image = json!({
         "message_id": message,

@@ -29,7 +29,6 @@ struct Ordinal {
     ordinal: i32,
 }
 
-/// Collects the ordinals that a statement returns.
 pub(in crate::store) async fn ordinals(
     tx: &mut ReadTx<'_>,
     doing: &str,
@@ -47,9 +46,9 @@ struct TouchedRows {
     /// The key of the work row. It differs from `message_id` after an edit, which creates a new message.
     row_id: Uuid,
     dead_letter_id: Option<Uuid>,
-    /// The service was asked to put it back, and there is no row.
+    /// The service was asked to put the message back, so we inserted no row.
     handed_over: bool,
-    /// The row got a new time.
+    /// The inbox row got a new `received_at`.
     renewed: bool,
     /// The inbox row had no state row.
     stateless: bool,
@@ -65,7 +64,7 @@ async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Resu
     .await
 }
 
-/// The items whose dead letters are among these.
+/// The ordinals of the items whose dead letters are in `letters`.
 fn of_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
     let of = |item: &&TouchedRows| item.dead_letter_id.is_some_and(|letter| letters.contains(&letter));
     items.iter().filter(of).map(|item| item.ordinal).collect()

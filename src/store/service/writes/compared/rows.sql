@@ -1,8 +1,8 @@
 -- needs: whizbang_operator
 -- tables: wh_outbox, wh_inbox, wh_perspective_events
--- Compares work rows with the state in which an operation left them. An update changed only the recorded columns. A
--- replay left an untouched row at the recorded position, and an edit did the same under a new message id. A projection
--- item's position is that of its event.
+-- Compares work rows with the state in which an operation left them. After an update, only the recorded columns may
+-- differ from the before-image. After a replay, the row must be untried and at the recorded position. The same holds
+-- for an edit, under the new message id. A projection item's position is that of its event.
 -- $1 operation  $2 ordinals of its items  $3 values assigned to each beyond those in the record, if known
 SELECT i.ordinal, w.{key} IS NOT NULL AS here, coalesce(changed.columns, '{}') AS columns
 FROM unnest($2::int[], $3::jsonb[]) AS item (ordinal, given)

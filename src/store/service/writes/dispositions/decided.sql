@@ -2,7 +2,7 @@
 -- then: service/writes/rows/give.sql on wh_dead_letters
 -- The columns of a decision that the service's functions do not write. The functions report nothing, so this covers
 -- only rows that reached the expected status. If only the service can put inbox messages back, a requested retry
--- (disposition 1) resets the recovery attempts, because with none left it would be held immediately.
+-- (disposition 1) resets the recovery attempts, because a dead letter with none left would be held immediately.
 -- $1 ids  $2 the status that the function left  $3 disposition  $4 actor  $5 text of the note
 -- $6 only the service puts inbox messages back
 WITH given AS MATERIALIZED (

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- Dead letters with one more line in their notes.
+-- Images that append a line to the notes of dead letters.
 -- $1 ids  $2 actor  $3 text of the note
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(

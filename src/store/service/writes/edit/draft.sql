@@ -2,7 +2,7 @@
 -- then: service/writes/rows/put_in.sql on wh_dead_letters
 -- A temporary copy of a dead letter with a new message id and body, to be replayed. If the body names the old id, it
 -- gets the new one. Yields no row if the original's body has changed since the edit began.
--- $1 dead letter  $2 the id of the new one  $3 its message id  $4 the body that was edited  $5 its new body
+-- $1 dead letter  $2 id of the copy  $3 new message id  $4 old body  $5 new body
 WITH given AS (
     SELECT $2::uuid AS id, to_jsonb(d) || jsonb_build_object(
         'dead_letter_id', $2::uuid, 'source_id', $3::uuid,

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, wh_outbox, wh_inbox, wh_perspective_events, whizbang_operator
 -- Returns one row for each promoted message that differs from the plan.
--- $1 operation  $2 the new dead letters  $3 a new one settles those that are linked to the message (facts §1.9)
+-- $1 operation  $2 the new dead letters  $3 whether the service settles older linked dead letters (facts §1.9)
 SELECT found.id, found.wrong
 FROM (
     SELECT d.dead_letter_id AS id, CASE

@@ -1,6 +1,6 @@
 -- needs: wh_dead_letters, function compute_dead_letter_fingerprint, whizbang_operator
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- New dead letters with the errors of their rows.
+-- Images that give new dead letters the error text of their work row, with a matching fingerprint.
 -- $1 operation  $2 dead letters
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(

@@ -1,5 +1,5 @@
 -- needs: wh_dead_letters, whizbang_operator
--- New dead letters whose text is not the row's own error exactly once.
+-- Finds new dead letters whose error text differs from the error that their work row had.
 -- $1 operation  $2 dead letters
 SELECT d.dead_letter_id AS id
 FROM wh_dead_letters AS d

@@ -1,6 +1,6 @@
--- Locks streams so that concurrent replays into one see each other. The service does not take these locks. Each stream
--- has its own lock, and shares the lock of its lane. If that would fill more than a third of the server's lock table,
--- whole lanes are locked instead.
+-- Locks streams so that concurrent replays into one see each other. The service does not take these locks. Streams are
+-- hashed into 64 lanes. Each stream gets an exclusive lock, and its lane a shared one. If that would fill more than a
+-- third of the server's lock table, only the lanes are locked, exclusively.
 -- $1 streams
 WITH stream AS (
     SELECT DISTINCT hashtext(id::text) AS number FROM unnest($1::uuid[]) AS stream (id)
@@ -18,6 +18,6 @@ FROM (
     FROM stream CROSS JOIN size
     UNION ALL
     SELECT 'whizbang_operator.replay.stream', stream.number, false FROM stream CROSS JOIN size WHERE NOT size.large
-    -- Everybody takes them in this order.
+    -- Every session takes the locks in this order, which prevents deadlocks.
     ORDER BY kind, number
 ) AS lock

@@ -3,8 +3,9 @@
 -- `with:` line, and is evaluated only once per row.
 --
 -- Rows are built by column name, so one statement serves every era. Later sources override earlier ones: the body and
--- message type (facts §3.6), the event store, the values saved in the dead letter, live rows, the before-image
--- ("known"), and the values that a replay sets. Columns that a waiting row leaves unset are dropped from the image.
+-- message type (facts §3.6), the event store, the values saved in the dead letter, what was inferred from live rows,
+-- and the before-image. Together they make "known", which the values that a replay sets override in turn. Columns that
+-- a waiting row leaves unset are dropped from the image.
 -- $1 dead letters  $2 the time each gets  $3 the operation of each before-image  $4 its ordinal
 -- $5 what was inferred for each  $6 restore the priority
 WITH replayed AS MATERIALIZED (
@@ -27,7 +28,7 @@ WITH replayed AS MATERIALIZED (
                END AS id
     ) AS stream
     CROSS JOIN LATERAL (
-        -- Values that the dead letter saved are not read from its body.
+        -- Scope and priority are read from the body only if the dead letter did not save them.
         SELECT jsonb_build_object(
             'envelope_type', format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', d.message_type),
             'is_event', false, 'flags', 0,

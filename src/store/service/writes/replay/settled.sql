@@ -1,7 +1,7 @@
 -- needs: wh_dead_letters
 -- then: service/writes/rows/give.sql on wh_dead_letters
--- Dead letters as the service's own recovery leaves them (facts §3.1).
--- $1 dead letters whose messages went in
+-- Images that mark dead letters as recovered, as the service's own recovery does (facts §3.1).
+-- $1 dead letters whose messages were put back
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(
         'recovery_status', 3,

@@ -1,6 +1,7 @@
 -- needs: whizbang_operator
 -- The rows that an operation's items changed. "handed_over": the service was asked to put the message back. "renewed":
--- the row got a new time. "stateless": the inbox row had no state row. "superseded": the dead letters given up with it.
+-- the row got a new received_at. "stateless": the inbox row had no state row. "superseded": the dead letters given up
+-- with it.
 -- $1 operation  $2 ordinals of its items
 SELECT i.ordinal, i.message_id, coalesce((i.after ->> 'message_id')::uuid, i.message_id) AS row_id, i.dead_letter_id,
        coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
