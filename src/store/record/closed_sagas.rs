@@ -110,9 +110,9 @@ async fn standings(
     // The service may not know yet that one of our repairs has held the saga's messages in order to compensate it.
     let ids: Vec<String> = standings.keys().cloned().collect();
     for repair in repairs::of_sagas(tx, &definition.name, Some(&ids)).await? {
-        let undone = repair.repair == Repair::Compensate && repair.state.is_open();
+        let compensating = repair.repair == Repair::Compensate && repair.state.is_open();
         if let Some(standing) = standings.get_mut(&repair.saga_id)
-            && undone
+            && compensating
             && standing.terminal() != Some(true)
         {
             *standing = Standing::Compensating;

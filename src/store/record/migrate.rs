@@ -260,7 +260,8 @@ impl Store {
             true => Some(stand_alone(&mut tx, service, &status).await?),
             false => None,
         };
-        let outcomes = migrate_in(&mut transaction, &status, stand_alone.as_ref()).await.map_err(advise)?;
+        let outcomes =
+            migrate_in(&mut transaction, &status, stand_alone.as_ref()).await.map_err(hint_at_dba)?;
         let settled = Settled { operation_id: request.operation_id, outcomes };
         let refused = settled.tally().done == 0;
         let nowhere_to_record = refused && status.pending().next().is_some();
@@ -348,7 +349,7 @@ fn done(named: String, message: &str) -> Outcome {
     }
 }
 
-fn advise(error: Error) -> Error {
+fn hint_at_dba(error: Error) -> Error {
     match error.status() {
         ExitStatus::Forbidden => {
             let plan = command!("migrate plan");

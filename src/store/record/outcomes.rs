@@ -99,8 +99,8 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i3
         .map(|item| {
             let row = rows.remove(&item.ordinal);
             // If messages stay linked to their dead letters, the status shows whether the service finished with them.
-            let letter = item.recovery_status.filter(|_| linked).map(RecoveryStatus::from_i32);
-            item_fate(item, row, letter, &handled, &deletions)
+            let linked_status = item.recovery_status.filter(|_| linked).map(RecoveryStatus::from_i32);
+            item_fate(item, row, linked_status, &handled, &deletions)
         })
         .collect())
 }
@@ -108,20 +108,20 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i3
 fn item_fate(
     item: Item,
     row: Option<Row>,
-    letter: Option<RecoveryStatus>,
+    linked_status: Option<RecoveryStatus>,
     handled: &BTreeSet<Uuid>,
     deletions: &Deletions,
 ) -> ItemFate {
     // A recovery that links the message stores an outbox event before it is sent, so the event proves nothing.
-    let by_recovery = letter.is_some() && item.source_table.as_deref() == Some("outbox");
+    let by_recovery = linked_status.is_some() && item.source_table.as_deref() == Some("outbox");
     let evident = row.as_ref().is_some_and(|row| row.evident) && !by_recovery;
-    let recovering = letter == Some(RecoveryStatus::RECOVERING);
+    let recovering = linked_status == Some(RecoveryStatus::RECOVERING);
     let trace = match item.source_table.as_deref() {
         Some("perspective") => Evidence::Cursor,
         _ => Evidence::Event,
     };
     let by_receptor = || handled.contains(&item.message_id).then_some(Evidence::Receptor);
-    let asked = match letter.filter(|_| item.handed_over) {
+    let asked = match linked_status.filter(|_| item.handed_over) {
         Some(RecoveryStatus::PENDING) => Some(true),
         Some(RecoveryStatus::HELD | RecoveryStatus::GIVEN_UP) => Some(false),
         _ => None,
@@ -137,7 +137,7 @@ fn item_fate(
             row.failed == Some(true) && (item.action == "replay" || claimed)
         }),
         evidence: evident.then_some(trace).or_else(by_receptor),
-        settled: letter == Some(RecoveryStatus::RECOVERED),
+        settled: linked_status == Some(RecoveryStatus::RECOVERED),
         may_be_deleted: recovering || deletions.may_have_taken(&item),
     };
     let (fate, evidence) = seen.fate();

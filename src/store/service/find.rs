@@ -174,18 +174,22 @@ pub async fn search(
     end: Clock,
 ) -> Result<SearchOutcome> {
     let capabilities = tx.capabilities();
-    let (split, apart) = (capabilities.split_inbox(), capabilities.table("wh_event_body"));
-    let (sql, troubled) = match place {
+    let (split, separate_bodies) = (capabilities.split_inbox(), capabilities.table("wh_event_body"));
+    let (sql, scheduled) = match place {
         Place::DeadLetters if !capabilities.dead_letters() => {
             return Ok(SearchOutcome { complete: true, ..SearchOutcome::default() });
         }
-        Place::DeadLetters => (on_events!(apart, having!("service/find/next_dead_letters.sql")), None),
+        Place::DeadLetters => {
+            (on_events!(separate_bodies, having!("service/find/next_dead_letters.sql")), None)
+        }
         Place::FailedOutbox => (having!("service/find/next_outbox.sql"), Some(true)),
         Place::Outbox => (having!("service/find/next_outbox.sql"), Some(false)),
         Place::FailedInbox => (on_inbox!(split, having!("service/find/next_inbox.sql")), Some(true)),
         Place::Inbox => (on_inbox!(split, having!("service/find/next_inbox.sql")), Some(false)),
-        Place::FailedProjections => (on_events!(apart, having!("service/find/next_projections.sql")), None),
-        Place::Events => (on_events!(apart, having!("service/find/next_events.sql")), None),
+        Place::FailedProjections => {
+            (on_events!(separate_bodies, having!("service/find/next_projections.sql")), None)
+        }
+        Place::Events => (on_events!(separate_bodies, having!("service/find/next_events.sql")), None),
     };
     let mut searched = SearchOutcome::default();
     let (mut before, mut portion) = (Uuid::max(), FIRST_BATCH);
@@ -197,8 +201,8 @@ pub async fn search(
         }
         let next =
             statement(sql).bind(before).bind(portion).bind(sought.pattern()).bind(sought.pattern_in_json());
-        let next = match troubled {
-            Some(troubled) => next.bind(troubled),
+        let next = match scheduled {
+            Some(scheduled) => next.bind(scheduled),
             None => next,
         };
         let Some(rows) = tx.rows_within::<Row>(Some(left), "search for the text", next).await? else {

@@ -21,7 +21,7 @@ use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
 
 /// The maximum number of rows read per query. Nothing is known about rows beyond it.
-const MOST: i64 = 10_000;
+const MAX_ROWS: i64 = 10_000;
 /// How far ahead to warn that an inbox row will be deleted. A quarter of the service's retention is used if that is
 /// shorter.
 const MARGIN: Duration = Duration::from_secs(86_400);
@@ -45,7 +45,7 @@ pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) ->
     let limit = invariant.timeout.unwrap_or(limit);
     let (found, read) = match &invariant.query {
         Query::Configured(sql) => {
-            let query = ConfiguredQuery { sql, arguments: &[], limit: MOST, timeout: Some(limit) };
+            let query = ConfiguredQuery { sql, arguments: &[], limit: MAX_ROWS, timeout: Some(limit) };
             let rows = configured::rows(tx, "run its query", query).await?;
             let count = rows.len();
             (violations(rows), count)
@@ -60,7 +60,7 @@ pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) ->
         }
     };
     let violations = found.map_err(|why| Error::new(ExitStatus::Failed, why))?;
-    Ok(Some(Answer { violations, complete: (read as i64) < MOST, at }))
+    Ok(Some(Answer { violations, complete: (read as i64) < MAX_ROWS, at }))
 }
 
 /// Whether the schema has what the invariant checks.
@@ -106,7 +106,7 @@ struct ViolationScan {
 
 async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
     let split = tx.capabilities().split_inbox();
-    let one = |sql: &'static str| statement(sql).bind(MOST);
+    let one = |sql: &'static str| statement(sql).bind(MAX_ROWS);
     match built_in {
         BuiltIn::InboxWithoutState => {
             found(tx, one(sql!("service/invariants/inbox_without_state.sql"))).await
@@ -161,7 +161,7 @@ struct Parked {
 /// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.
 async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let grouped = tx.capabilities().grouped_rows_block();
-    let find = statement(sql!("service/invariants/blocked_for_ever.sql")).bind(MOST).bind(grouped);
+    let find = statement(sql!("service/invariants/blocked_for_ever.sql")).bind(MAX_ROWS).bind(grouped);
     let parked: Vec<Parked> = tx.rows(DOING, find).await?;
     let read = parked.len();
     let once = parked.into_iter().filter(|row| message::at_most_once(&row.metadata.0).is_some());
@@ -191,7 +191,8 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let receptors = capabilities.column("wh_receptor_processing", "event_id");
     let mut lost = ViolationScan::default();
     if capabilities.table("wh_perspective_cursors") {
-        lost = found(tx, statement(sql!("service/invariants/recovered_projection.sql")).bind(MOST)).await?;
+        lost =
+            found(tx, statement(sql!("service/invariants/recovered_projection.sql")).bind(MAX_ROWS)).await?;
     }
     if !associations {
         return Ok(lost);
@@ -202,7 +203,7 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     if handled.is_empty() {
         return Ok(lost);
     }
-    let find = statement(sql!("service/invariants/recovered_inbox.sql")).bind(MOST).bind(handled);
+    let find = statement(sql!("service/invariants/recovered_inbox.sql")).bind(MAX_ROWS).bind(handled);
     let gone: Vec<Recovered> = tx.rows(DOING, find).await?;
     lost.read = lost.read.max(gone.len());
     let mut ran = BTreeSet::<Uuid>::new();

@@ -117,7 +117,8 @@ impl Occurrence {
 #[derive(Default)]
 struct JudgedCases {
     keys: Vec<String>,
-    open: HashMap<String, Exception>,
+    /// Cases whose verdict differs for messages that already died of the same error.
+    repeated: HashMap<String, Exception>,
     /// Cases whose verdict differs for at-most-once rows.
     once: HashMap<String, Exception>,
     verdicts: Verdicts,
@@ -146,10 +147,10 @@ impl JudgedCases {
             (turned != verdict).then_some(Exception { signature: case.signature, more, verdict, turned })
         };
         let once = turned(Case { once: true, ..case.clone() }, 0);
-        self.once.extend(once.map(|open| (row.key.clone(), open)));
+        self.once.extend(once.map(|exception| (row.key.clone(), exception)));
         let Some(more) = judge.turns_at(case) else { return };
         let often = turned(Case { before: case.before + more, ..case.clone() }, more);
-        self.open.extend(often.map(|open| (row.key.clone(), open)));
+        self.repeated.extend(often.map(|exception| (row.key.clone(), exception)));
     }
 
     fn admitted(&self, filter: &MessageFilter) -> Admitted {
@@ -157,10 +158,10 @@ impl JudgedCases {
     }
 
     /// Gives one row the exception's verdict instead of that of its case.
-    fn apply_exception(&mut self, open: Exception, row: String, filter: &MessageFilter) {
-        self.keys.extend(open.changes_match(filter).then_some(row));
-        let of_signature = self.verdicts.entry(open.signature).or_default();
-        for (verdict, one) in [(open.verdict, -1), (open.turned, 1)] {
+    fn apply_exception(&mut self, exception: Exception, row: String, filter: &MessageFilter) {
+        self.keys.extend(exception.changes_match(filter).then_some(row));
+        let of_signature = self.verdicts.entry(exception.signature).or_default();
+        for (verdict, one) in [(exception.verdict, -1), (exception.turned, 1)] {
             if let Some(verdict) = verdict {
                 *of_signature.entry(verdict).or_default() += one;
             }
@@ -229,30 +230,35 @@ async fn judged(
         found.take(&row, &row.case(dead, now), &asked);
     })
     .await?;
-    if !found.open.is_empty() {
-        let keys = Admitted(Some(found.open.keys().cloned().collect()));
+    if !found.repeated.is_empty() {
+        let keys = Admitted(Some(found.repeated.keys().cloned().collect()));
         let rows: Vec<CaseMember> = tx.rows("look for the rows that may be turned", which(keys)).await?;
         for rows in rows.chunks(BATCH_SIZE) {
             let messages: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
             let deaths = deaths(tx, &messages).await?;
             for CaseMember { key, id, source_table, message_id } in rows {
-                let Some(&open) = found.open.get(key) else { continue };
-                let before = deaths.before(source_table, *message_id, dead.then_some(*id), open.signature);
-                if before >= open.more {
-                    found.apply_exception(open, exception_key(key, source_table, *id), asked.filter);
+                let Some(&exception) = found.repeated.get(key) else { continue };
+                let before =
+                    deaths.before(source_table, *message_id, dead.then_some(*id), exception.signature);
+                if before >= exception.more {
+                    found.apply_exception(exception, exception_key(key, source_table, *id), asked.filter);
                 }
             }
         }
     }
-    found.once.retain(|_, open| asked.counts || open.changes_match(asked.filter));
+    found.once.retain(|_, exception| asked.counts || exception.changes_match(asked.filter));
     if !found.once.is_empty() {
         let keys = Admitted(Some(found.once.keys().cloned().collect()));
         let rows: Vec<Scheduled> = tx.rows("look for what may run once only", once(keys)).await?;
         for Scheduled { key, source_table, occurrence } in
             rows.iter().filter(|row| row.occurrence.runs_once())
         {
-            if let Some(&open) = found.once.get(key) {
-                found.apply_exception(open, exception_key(key, source_table, occurrence.id), asked.filter);
+            if let Some(&exception) = found.once.get(key) {
+                found.apply_exception(
+                    exception,
+                    exception_key(key, source_table, occurrence.id),
+                    asked.filter,
+                );
             }
         }
     }
@@ -395,8 +401,9 @@ pub async fn judge(
     subjects: &mut [Subject<'_>],
 ) -> Result<Vec<Option<Judgement>>> {
     note_guarantees(tx, judge, subjects).await?;
-    let open = |subject: &&mut Subject<'_>| judge.turns_at(&subject.case).is_some();
-    let messages: Vec<Uuid> = subjects.iter_mut().filter(open).map(|subject| subject.message_id).collect();
+    let history_matters = |subject: &&mut Subject<'_>| judge.turns_at(&subject.case).is_some();
+    let messages: Vec<Uuid> =
+        subjects.iter_mut().filter(history_matters).map(|subject| subject.message_id).collect();
     let deaths = deaths(tx, &messages).await?;
     let judged = |subject: &mut Subject<'_>| {
         let Subject { case, table, message_id, dead_letter_id } = subject;

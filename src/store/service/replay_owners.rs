@@ -67,8 +67,8 @@ struct EvidenceRow {
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates> {
     let (letters, unreadable) = dead_letters::of_same_messages(tx, ids).await?;
     let mut found = ReplayCandidates { unreadable, ..ReplayCandidates::default() };
-    let mut evidence = here(tx, &letters, &mut found).await?;
-    elsewhere(tx, &letters, &found.events, &mut evidence).await?;
+    let mut evidence = evidence_here(tx, &letters, &mut found).await?;
+    evidence_elsewhere(tx, &letters, &found.events, &mut evidence).await?;
     let service = tx.capabilities().service.clone();
     let settles = tx.capabilities().recovery().follows_message;
     let mut newest: BTreeMap<Uuid, (Instant, Uuid)> = BTreeMap::new();
@@ -98,7 +98,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
 }
 
 /// Gathers evidence of ownership from this service's schema.
-async fn here(
+async fn evidence_here(
     tx: &mut ReadTx<'_>,
     letters: &[DeadLetter],
     found: &mut ReplayCandidates,
@@ -165,7 +165,7 @@ struct Traces {
 }
 
 /// Gathers evidence from other services, and from dead letters that a migration left in public.
-async fn elsewhere(
+async fn evidence_elsewhere(
     tx: &mut ReadTx<'_>,
     letters: &[DeadLetter],
     events: &BTreeMap<Uuid, Uuid>,

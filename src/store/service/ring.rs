@@ -50,8 +50,8 @@ pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uu
     let doing = "ring the owners of the streams";
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     // With partition ownership, a stream only records who claimed it last (facts §1.6).
-    let named = !tx.capabilities().table("wh_partition_ownership");
-    let owners = match owned.is_empty() || !named {
+    let streams_have_owners = !tx.capabilities().table("wh_partition_ownership");
+    let owners = match owned.is_empty() || !streams_have_owners {
         true => Inline::new(""),
         false => Inline::new(sql!("service/ring/owners.sql")).name(table.name()).ids(&owned),
     };
@@ -60,7 +60,8 @@ pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uu
     if live.is_empty() {
         return Ok(Rung::Nobody);
     }
-    let any_unowned = !named || read::<UnownedRow>(doing, &any_unowned)?.iter().any(|answer| answer.here);
+    let any_unowned =
+        !streams_have_owners || read::<UnownedRow>(doing, &any_unowned)?.iter().any(|answer| answer.here);
     if streams.iter().all(Option::is_some) && !any_unowned {
         return Ok(Rung::Owners);
     }

@@ -42,7 +42,7 @@ impl Store {
                 let text = format!("{RESERVED} {}", request.operation_id);
                 let entry = Entry { actor: &request.actor.name, text: &text };
                 let portion = reservations::reserve(tx, from, PORTION, entry).await?;
-                record(tx, by, "reserved", portion.held).await?;
+                audit_count(tx, by, "reserved", portion.held).await?;
                 Ok(portion)
             };
             let portion = self.transact(request, Mode::Apply, reserve).await?;
@@ -60,7 +60,7 @@ impl Store {
         loop {
             let unreserve = async |tx: &mut AuditedTx<'_>| {
                 let (members, given_back) = reservations::give_back(tx, None, PORTION).await?;
-                record(tx, by, "given_back", given_back).await?;
+                audit_count(tx, by, "given_back", given_back).await?;
                 Ok(members)
             };
             if self.transact(request, Mode::Apply, unreserve).await? == 0 {
@@ -79,7 +79,7 @@ pub(super) async fn give_back_claimed(tx: &mut AuditedTx<'_>, ordinals: &[i32]) 
     reservations::give_back(tx, Some(ordinals), i64::MAX).await.map(drop)
 }
 
-async fn record(tx: &mut AuditedTx<'_>, by: &Attribution, what: &str, count: usize) -> Result<()> {
+async fn audit_count(tx: &mut AuditedTx<'_>, by: &Attribution, what: &str, count: usize) -> Result<()> {
     if count == 0 {
         return Ok(());
     }

@@ -48,7 +48,7 @@ pub async fn stand_alone(tx: &mut ReadTx<'_>, named: Option<&str>, status: &Stat
     let task = if status.whizbang_tables.is_empty() {
         Task::Create
     } else if schema != found {
-        has_tables(&status.whizbang_tables)
+        refuse_foreign_tables(&status.whizbang_tables)
     } else {
         task(tx, status).await?
     };
@@ -66,7 +66,7 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
         }
         false => None,
     };
-    let Some(SchemaMark { mark }) = marked else { return Ok(has_tables(&status.whizbang_tables)) };
+    let Some(SchemaMark { mark }) = marked else { return Ok(refuse_foreign_tables(&status.whizbang_tables)) };
     let refuse = |code, why: &str| Task::Refuse { code, why: why.to_owned() };
     Ok(match Shape::marked(&mark) {
         None => {
@@ -81,7 +81,7 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
     })
 }
 
-fn has_tables(tables: &[String]) -> Task {
+fn refuse_foreign_tables(tables: &[String]) -> Task {
     let first = tables.first().map(String::as_str).unwrap_or_default();
     Task::Refuse {
         code: "whizbang-tables-exist",
@@ -117,11 +117,13 @@ impl StandAlone {
             (Task::Refuse { code, why }, _) => (ItemResult::Skipped, Some((*code).to_owned()), why.clone()),
             (Task::Create, false) => (ItemResult::Pending, None, "would be created".to_owned()),
             (Task::Create, true) => (ItemResult::Done, None, "created".to_owned()),
-            (Task::TakeOver(from), false) => {
-                (ItemResult::Pending, None, format!("would be brought {} and keep its data", way(*from)))
-            }
+            (Task::TakeOver(from), false) => (
+                ItemResult::Pending,
+                None,
+                format!("would be brought {} and keep its data", upgrade_phrase(*from)),
+            ),
             (Task::TakeOver(from), true) => {
-                (ItemResult::Done, None, format!("brought {}, with its data", way(*from)))
+                (ItemResult::Done, None, format!("brought {}, with its data", upgrade_phrase(*from)))
             }
         };
         Some(Outcome {
@@ -136,6 +138,6 @@ impl StandAlone {
     }
 }
 
-fn way(from: Shape) -> String {
+fn upgrade_phrase(from: Shape) -> String {
     format!("from the shape of {} to that of {}", from.month(), Shape::NEWEST.month())
 }

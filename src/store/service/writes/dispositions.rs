@@ -78,9 +78,9 @@ pub async fn decide(
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let call = match decision {
-        Decision::Hold => expecting(sql!("service/writes/dispositions/hold.sql"), letters),
-        Decision::GiveUp => expecting(sql!("service/writes/dispositions/give_up.sql"), letters),
-        Decision::Recover => expecting(sql!("service/writes/dispositions/schedule.sql"), letters)
+        Decision::Hold => bind_expected_state(sql!("service/writes/dispositions/hold.sql"), letters),
+        Decision::GiveUp => bind_expected_state(sql!("service/writes/dispositions/give_up.sql"), letters),
+        Decision::Recover => bind_expected_state(sql!("service/writes/dispositions/schedule.sql"), letters)
             .bind(letters.iter().map(|(_, next_at)| *next_at).collect::<Vec<_>>()),
     };
     let called: Vec<Uuid> = tx.ids(&format!("call {}", decision.function()), call).await?;
@@ -109,7 +109,7 @@ pub async fn decide(
     Ok(changed)
 }
 
-fn expecting(sql: &'static str, letters: &[(&DeadLetter, Option<Instant>)]) -> Statement<'static> {
+fn bind_expected_state(sql: &'static str, letters: &[(&DeadLetter, Option<Instant>)]) -> Statement<'static> {
     statement(sql)
         .bind(letters.iter().map(|(letter, _)| letter.dead_letter_id).collect::<Vec<_>>())
         .bind(letters.iter().map(|(letter, _)| letter.recovery_status.as_i32()).collect::<Vec<_>>())

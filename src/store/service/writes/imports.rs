@@ -30,20 +30,20 @@ pub async fn import(
         import.bind(lines.to_vec()).bind(hold).bind(entry.actor.to_owned()).bind(entry.text.to_owned())
     });
     let doing = "put the dead letters into the table";
-    let came = imported.insert(tx, doing, "wh_dead_letters", &Columns::Known).await?;
+    let inserted = imported.insert(tx, doing, "wh_dead_letters", &Columns::Known).await?;
     linked::restore(tx, others).await?;
-    let came = dispositions::left(tx, &came).await?;
-    let came: BTreeMap<Uuid, Value> = came.into_iter().map(|(id, left)| (id, left.state)).collect();
+    let inserted = dispositions::left(tx, &inserted).await?;
+    let inserted: BTreeMap<Uuid, Value> = inserted.into_iter().map(|(id, left)| (id, left.state)).collect();
     let look = statement(sql!("service/dead_letters/import_look.sql")).bind(lines.to_vec());
     let there: Vec<Arrival> = tx.rows("look at what came out", look).await?;
     let held = |state: &Value| state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
     let other = there.iter().find(|one| {
-        came.get(&one.dead_letter_id).is_some_and(|state| !one.same || hold && one.open && !held(state))
+        inserted.get(&one.dead_letter_id).is_some_and(|state| !one.same || hold && one.open && !held(state))
     });
     match other {
         Some(one) => {
             Err(compared::deviation(&format!("dead letter {} is not as it was exported", one.dead_letter_id)))
         }
-        None => Ok(came),
+        None => Ok(inserted),
     }
 }

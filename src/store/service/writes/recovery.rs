@@ -38,10 +38,10 @@ struct StreamPartition {
 /// Infers the service's partition count from its current streams. Fails with schema (7) if they do not reveal it.
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     let look = statement(sql!("service/writes/replay/partitions.sql"));
-    let shares: Vec<StreamPartition> = tx.rows("look at the partitions of the streams", look).await?;
-    let shares: Vec<(i32, i32)> =
-        shares.into_iter().map(|share| (share.hash, share.partition_number)).collect();
-    partitions::count(&shares).ok_or_else(|| {
+    let samples: Vec<StreamPartition> = tx.rows("look at the partitions of the streams", look).await?;
+    let samples: Vec<(i32, i32)> =
+        samples.into_iter().map(|sample| (sample.hash, sample.partition_number)).collect();
+    partitions::count(&samples).ok_or_else(|| {
         Error::schema("the streams do not show into how many partitions the service shares them out")
             .hint(format!("let the service recover the dead letters: {}", command!("dlq retry-by-service")))
     })

@@ -123,8 +123,8 @@ pub(in crate::store) async fn lock(
     if keys.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let halves = table == "wh_inbox" && tx.capabilities().split_inbox();
-    let sql = if halves {
+    let is_split_inbox = table == "wh_inbox" && tx.capabilities().split_inbox();
+    let sql = if is_split_inbox {
         sql!("service/writes/rows/lock_inbox.sql")
     } else {
         sql!("service/writes/rows/lock.sql")

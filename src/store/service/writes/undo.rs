@@ -65,7 +65,7 @@ async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Resu
 }
 
 /// The ordinals of the items whose dead letters are in `letters`.
-fn of_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
+fn ordinals_of_letters(items: &[TouchedRows], letters: &BTreeSet<Uuid>) -> BTreeSet<i32> {
     let of = |item: &&TouchedRows| item.dead_letter_id.is_some_and(|letter| letters.contains(&letter));
     items.iter().filter(of).map(|item| item.ordinal).collect()
 }
@@ -138,25 +138,25 @@ pub async fn put_back(
         given[time] = image(at);
         given
     };
-    let went_in = Images::recorded(operation, items.iter().map(|&(ordinal, _, at)| (ordinal, given(at))))
+    let inserted = Images::recorded(operation, items.iter().map(|&(ordinal, _, at)| (ordinal, given(at))))
         .insert(tx, "put the messages back", table.wh_name(), &columns)
         .await?;
     let letters = touched(tx, operation, &of_items).await?;
-    let letters = letters.iter().filter(|item| went_in.contains(&item.message_id));
+    let letters = letters.iter().filter(|item| inserted.contains(&item.message_id));
     let letters: Vec<Uuid> = letters.filter_map(|item| item.dead_letter_id).collect();
     let removed = rows::remove(tx, "remove the dead letters", "wh_dead_letters", letters).await?;
-    if removed.len() != went_in.len() {
+    if removed.len() != inserted.len() {
         return Err(Error::bug("a message went in whose dead letter could not be removed"));
     }
     let others = about(sql!("service/writes/undo/others.sql"), operation, &of_items);
-    let others = others.bind(went_in.iter().copied().collect::<Vec<_>>());
+    let others = others.bind(inserted.iter().copied().collect::<Vec<_>>());
     let others: Vec<LinkedImage> = tx.rows("look at what the change settled", others).await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
-    let items = items.iter().filter(|(_, message, _)| went_in.contains(message));
+    let items = items.iter().filter(|(_, message, _)| inserted.contains(message));
     let items =
         items.map(|&(ordinal, message_id, at)| AssignedValues { ordinal, message_id, columns: given(at) });
     compared::check_rows(tx, table, operation, items.collect()).await?;
-    Ok(went_in)
+    Ok(inserted)
 }
 
 /// Deletes the rows that a replay (or an edit, if `edited`) inserted, and restores their dead letters. Returns the
@@ -173,25 +173,25 @@ pub async fn take_out(
     edited: bool,
 ) -> Result<BTreeSet<i32>> {
     let touched = touched(tx, operation, items).await?;
-    let mut made = BTreeSet::new();
+    let mut recreated = BTreeSet::new();
     if !recreate.is_empty() {
         let others = linked::look(tx, messages).await?;
         let columns = Columns::Recorded(columns::of_images(tx, operation, recreate).await?);
         let letters = Images::recorded(operation, recreate.iter().map(|&ordinal| (ordinal, json!({}))))
             .insert(tx, "make the dead letters anew", "wh_dead_letters", &columns)
             .await?;
-        made = of_letters(&touched, &letters);
+        recreated = ordinals_of_letters(&touched, &letters);
         linked::restore(tx, others).await?;
     }
     // If the broker has delivered the dead letter again, it cannot be recreated and the row stays.
-    let kept = |item: &&TouchedRows| !recreate.contains(&item.ordinal) || made.contains(&item.ordinal);
+    let kept = |item: &&TouchedRows| !recreate.contains(&item.ordinal) || recreated.contains(&item.ordinal);
     let (withdrawn, put_in): (Vec<&TouchedRows>, Vec<&TouchedRows>) =
         touched.iter().filter(kept).partition(|item| item.handed_over);
     let keys = put_in.iter().map(|item| item.row_id).collect();
     let taken = rows::remove(tx, "take the rows out again", table.wh_name(), keys).await?;
     let taken = put_in.iter().filter(|item| taken.contains(&item.row_id));
     let taken: BTreeSet<i32> = taken.map(|item| item.ordinal).collect();
-    if !made.is_subset(&taken) {
+    if !recreated.is_subset(&taken) {
         return Err(Error::bug("a dead letter was made anew whose row could not be taken out"));
     }
     let items: Vec<i32> = taken.iter().copied().collect();
@@ -270,7 +270,7 @@ async fn restore_letters(
     let letters = Images::recorded(operation, items.iter().map(|&ordinal| (ordinal, json!({}))))
         .update(tx, "restore the dead letters", "wh_dead_letters", columns)
         .await?;
-    let restored = of_letters(&touched(tx, operation, items).await?, &letters);
+    let restored = ordinals_of_letters(&touched(tx, operation, items).await?, &letters);
     let as_before = restored.iter().map(|&ordinal| (ordinal, json!({}))).collect();
     compared::check_dead_letters(tx, operation, as_before).await?;
     Ok(restored)
@@ -285,5 +285,5 @@ pub async fn remove_imported(
     let touched = touched(tx, operation, items).await?;
     let letters = touched.iter().filter_map(|item| item.dead_letter_id).collect();
     let removed = rows::remove(tx, "remove the dead letters", "wh_dead_letters", letters).await?;
-    Ok(of_letters(&touched, &removed))
+    Ok(ordinals_of_letters(&touched, &removed))
 }
