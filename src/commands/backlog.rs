@@ -65,7 +65,7 @@ impl Schedule {
         Self(self.0.iter().filter(|row| keep(row)).cloned().collect())
     }
 
-    /// The rows that become due by themselves, unlike those that are parked or wait for the coalesce worker.
+    /// The rows that become due by themselves, unlike those that are parked or wait to be grouped.
     fn timed(&self) -> Self {
         self.filter(|row| matches!(row.waits, WaitReason::BackOff | WaitReason::Planned))
     }

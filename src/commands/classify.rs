@@ -113,7 +113,7 @@ impl Classify {
             return Err(Error::usage("--breaker-until is for a breaker that is open"));
         }
         context.settings.judge.known("how errors are to be judged")?;
-        // This only validates the syntax, so any clock will do.
+        // Reject a malformed time before any work is done. Only the syntax matters here, so any clock will do.
         self.times(Instant::from_unix_micros(0))?;
         if self.stdin { self.of_stdin(context) } else { self.of_ids(context).await }
     }

@@ -12,7 +12,6 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::view::{Cell, Column, Field, InService, Kind, Shape, Summary};
 
-// Flags of every histogram.
 #[derive(Args, Clone, Copy, Debug)]
 #[command(next_help_heading = "Page")]
 pub struct GroupFlags {

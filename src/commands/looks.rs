@@ -1,6 +1,6 @@
 //! Records who saw the contents of messages. Any code that outputs a body reports it here first.
 //!
-//! A look is never refused or delayed because it cannot be recorded. That only causes a warning.
+//! If a look cannot be recorded, the command warns and shows the contents anyway.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ use crate::flags::reason::ActionReason;
 use crate::settings::Settings;
 use crate::store::Request;
 
-// The argument ids keep these flags apart from the reason that every change requires.
+// These flags have their own argument ids, which keep them apart from the `--reason` that a change requires.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
 pub struct LookFlags {

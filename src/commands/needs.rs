@@ -1,4 +1,4 @@
-//! What needs attention in a service, according to the checks. `overview` and `watch` share this list in every format.
+//! What needs attention in a service, according to the checks. `overview`, `watch` and `report` share this list.
 
 use super::check::Finding;
 use crate::domain::check::State;

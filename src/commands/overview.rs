@@ -126,7 +126,7 @@ impl TableRow {
     }
 }
 
-// No era has coalescing or blocking in every table. Null means that it does not apply.
+// Only the outbox groups messages, and nothing blocks in the inbox. A column is null where it does not apply.
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective")
         .shows(|row| row.table.name().into()),

@@ -11,7 +11,6 @@ use crate::error::Result;
 use crate::settings::Settings;
 use crate::view::Cell;
 
-// Whether and how to show bodies.
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
 pub struct PayloadFlags {
@@ -54,8 +53,8 @@ impl Payload {
         Ok(Self { raw, redactor })
     }
 
-    /// For rows of the record, which are shown without bodies. They stay readable if the configuration is not, and
-    /// are then redacted by the built-in keys.
+    /// For rows of the record, which have no bodies unless `--raw` is given. If the configuration cannot be read, they
+    /// are still shown, redacted by the built-in keys.
     pub fn for_record(settings: &Settings, raw: bool) -> Self {
         Self { raw, redactor: redactor(settings).unwrap_or_default() }
     }

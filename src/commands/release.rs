@@ -1,4 +1,4 @@
-//! `whizbang release`: clears leases that nobody works under any more.
+//! `whizbang release-lease`: clears the leases of instances that are gone.
 
 use clap::Args;
 

@@ -12,7 +12,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
 
-// Takes dead letter ids or message ids.
+// The ids may be those of dead letters or of their messages.
 #[derive(Args, Clone, Debug)]
 pub struct Replay {
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! `whizbang retry`: makes work rows claimable now, or at a time.
+//! `whizbang retry`: lets work rows run again now, or at a given time.
 
 use clap::Args;
 

@@ -46,7 +46,7 @@ struct FilterFlags {
     #[arg(long, alias = "older-than", value_name = "TIME|DURATION")]
     until: Option<String>,
     /// Who made the change; `*` and `?` match any characters
-    // This reuses the name of the global flag, which a read-only command has no use for.
+    // This shadows the global `--actor`, which a read-only command does not need.
     #[arg(id = "actor", long = "actor", value_name = "GLOB")]
     actor: Option<String>,
     /// What was done, such as `replay`

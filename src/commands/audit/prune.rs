@@ -1,6 +1,6 @@
 //! `whizbang audit prune`: deletes the row images of old operations.
 //!
-//! The record still says who did what to which message and why, and still proves that it was intact when it was pruned.
+//! The record still says who did what to which message and why. It also proves that it was intact when it was pruned.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -145,7 +145,7 @@ impl Show {
             .await
     }
 
-    /// The messages whose before-images are shown.
+    /// The messages whose before-images are shown, for the record of who saw what.
     fn exposed_messages(shown: &[RecordedOperation]) -> ViewedMessages {
         let mut seen = ViewedMessages::default();
         for RecordedOperation { operation, items, .. } in shown {
@@ -182,7 +182,8 @@ pub struct OperationRow {
     pruned: Option<Pruned>,
 }
 
-/// An item whose images are safe to print. The changes are worked out first, because redaction would hide some.
+/// An item whose images are redacted, unless `--raw` was given. The changes are worked out first, because redaction
+/// would hide some.
 struct ItemRow {
     item: Item,
     changes: Vec<String>,

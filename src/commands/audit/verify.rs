@@ -27,7 +27,6 @@ struct Alteration {
     problem: String,
 }
 
-/// The records verified so far.
 #[derive(Default)]
 struct VerifiedRecords {
     count: i64,

@@ -10,7 +10,6 @@ use super::values::{Completer, with_values};
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::settings::{Env, SettingsFlags};
 
-/// The maximum width of a description.
 const WIDEST: usize = 80;
 
 /// Returns the completions for the command line in `argv`, formatted for `shell`.

@@ -31,7 +31,6 @@ impl Completions {
     }
 }
 
-/// The completion script of a shell, for a program of this name.
 pub fn script(shell: Shell, program: &str) -> String {
     let script = match shell {
         Shell::Bash => include_str!("scripts/bash"),

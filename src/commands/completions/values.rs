@@ -27,7 +27,7 @@ use crate::view::{short_error, short_type};
 
 /// The time limit for a completion, unless WHIZBANG_COMPLETE_TIMEOUT overrides it.
 const DEFAULT_TIMEOUT: Duration = Duration::from_millis(150);
-/// How many rows are offered.
+/// The most rows that one query fetches.
 const MAX_CANDIDATES: i64 = 30;
 
 /// The kind of value that an argument takes.
@@ -41,7 +41,7 @@ enum ValueKind {
     Sagas,
     /// Operations that have not ended.
     OpenOperations,
-    /// All operations, open ones first.
+    /// Open operations, followed by the newest of the others.
     Operations,
     DeadLetters,
     /// Streams that are stuck.

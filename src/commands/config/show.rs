@@ -36,7 +36,7 @@ impl Show {
     }
 }
 
-/// Blanks between two columns.
+/// The spaces between two columns.
 const GAP: usize = 2;
 
 /// Wraps a comma-separated list over several rows. Other values stay on one line so that they can be copied.

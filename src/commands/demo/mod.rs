@@ -1,4 +1,4 @@
-//! `whizbang demo`: an incident on a private server, to try everything on.
+//! `whizbang demo`: sets up an incident on a private server, on which any command can be tried.
 
 mod run;
 mod server;

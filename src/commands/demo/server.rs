@@ -1,4 +1,4 @@
-//! Start, stop and state of the demo's server.
+//! Starts and stops the demo's server, and reports its state.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -111,7 +111,6 @@ fn spec(place: &DemoPaths) -> ServerSpec {
     }
 }
 
-/// Stops the server if it is running.
 pub(super) fn stop(console: &mut Console, place: &DemoPaths, delete: bool) -> Result<ExitStatus> {
     match Server::attach(&place.folder)? {
         Some(mut server) => {

@@ -8,7 +8,7 @@ pub(super) struct Step {
     pub words: fn(&TourIds) -> Vec<String>,
 }
 
-/// The tour, from the first look to the messages that are processed again.
+/// The tour, from the first look at the incident until the replayed messages have been processed.
 pub(super) const STEPS: &[Step] = &[
     Step {
         why: "What is wrong? One screen tells what needs you, and what does not.",

@@ -21,7 +21,7 @@ const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 
 /// Runs all steps, pausing between them on a terminal.
 ///
-/// On Ctrl-C it waits for the running step, so that the step's change is either done or not.
+/// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change was made.
 pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitStatus> {
     let mut cast = incident::cast(server).await?;
     let program = env::current_exe().context("cannot find this program")?;
@@ -35,7 +35,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         let words = (step.words)(&cast);
         console.print_styled(&heading(number + 1, step.why, &words, console.layout().colour))?;
         let mut command = Command::new(&program);
-        // Without a terminal on stdin, no step can wait for an answer.
+        // A step gets no standard input, so that it cannot wait for an answer.
         command.arg0(printed::program()).args(&words).stdin(Stdio::null());
         for (name, _) in env::vars_os() {
             let shown = name.to_string_lossy();

@@ -33,7 +33,6 @@ pub struct Diff {
     look: LookFlags,
 }
 
-/// A dead letter with its body.
 struct Letter {
     service: String,
     incarnation: Incarnation,
@@ -45,7 +44,7 @@ struct Letter {
 impl Diff {
     /// Compares body and metadata by value.
     ///
-    /// It is a conflict if an id leads to no dead letter, or if there is no body to compare with.
+    /// Fails with conflict (6) if an id leads to no dead letter, or if there is no body to compare with.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let payload = Payload::new(context, self.raw)?;
         let mut seen = ViewedMessages::default();
@@ -112,7 +111,7 @@ async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Letter>> {
         return Err(Error::new(ExitStatus::Failed, odd.to_string()));
     }
     let own = read.iter().position(|row| row.letter.dead_letter_id == id);
-    // Newest first.
+    // The dead letters come newest first, so a message id picks its newest one.
     let Some(incarnation) = read.into_iter().nth(own.unwrap_or(0)) else { return Ok(None) };
     let letter_id = incarnation.letter.dead_letter_id;
     let mut bodies = incarnations::envelopes(tx, &[letter_id]).await?;

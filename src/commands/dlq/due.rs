@@ -51,7 +51,8 @@ impl Due {
     }
 }
 
-/// The statuses that the service fetches (facts §3.1). It recovers the pending ones, which nobody has decided about.
+/// The statuses that `--status` accepts here. The service fetches pending and recovering dead letters (facts §3.1), and
+/// the filter `undecided` includes them.
 const DUE: [RecoveryStatus; 3] =
     [RecoveryStatus::PENDING, RecoveryStatus::RECOVERING, RecoveryStatus::UNDECIDED];
 
@@ -155,7 +156,6 @@ impl listing::List for DueLetters {
         row.map(|(letter, _)| {
             // A dead letter without a recovery time is due at once, even if its time of death is in the future.
             let due_at = letter.next_recovery_at.unwrap_or(letter.dead_lettered_at.min(self.now.get()));
-            // What a deploy does with held rows does not matter here: none of these is held.
             let next = letter.next(self.recovery.get());
             DueLetter { letter, due_at, next }
         })

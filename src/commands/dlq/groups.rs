@@ -199,7 +199,7 @@ pub struct ErrorLine {
     short: bool,
 }
 
-/// Characters of an error that a table shows.
+/// The width to which an error is cut in a table.
 const ERROR_WIDTH: usize = 160;
 
 /// The normalized error. Tables cut it at the end, because its beginning is what tells errors apart.

@@ -172,7 +172,7 @@ impl listing::List for DeadLetters {
     }
 }
 
-/// `service in 5m`, `held until deploy`.
+/// The cell that says what happens next, such as `service in 5m` or `held until deploy`.
 pub fn next_cell(next: Next) -> Cell {
     let at = match next {
         Next::Service(at) => Some(at.unwrap_or(Instant::NegInfinity)),

@@ -1,4 +1,4 @@
-//! `whizbang dlq show`: dead letters in full, with all incarnations of their messages.
+//! `whizbang dlq show`: dead letters in full, with the other failures of the same messages.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -118,7 +118,7 @@ impl Show {
     }
 }
 
-/// The commands to suggest for the newest dead letter.
+/// The commands to suggest for the first dead letter that is shown.
 fn suggestions(
     id: Uuid,
     message: Uuid,

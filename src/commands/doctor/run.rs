@@ -34,7 +34,6 @@ impl Doctor {
             findings.extend(service::check(context, name).await?.into_iter().map(|finding| finding.of(name)));
         }
         context.console.layout_mut().several_services = services.len() > 1;
-        // Show the most severe findings first.
         findings.sort_by_key(|finding| Reverse(finding.status));
         let mut summary = Summary::new();
         for (key, status) in [

@@ -90,7 +90,7 @@ fn era(capabilities: &Capabilities) -> Finding {
         .remedy("upgrade the service's Whizbang library to June 2026 or later; until then a failing row is tried again without end")
 }
 
-/// Reports an unknown schema. `wrong` describes an unexpected result from the trial of the service's functions.
+/// Reports an unknown schema. `wrong` says what went wrong when the service's functions were tried out.
 fn newer(unknown: &str, wrong: Option<String>) -> Finding {
     let text = format!("this version does not know {unknown}");
     match wrong {
@@ -145,7 +145,7 @@ fn verbs(needed: &[Privilege]) -> Vec<Finding> {
             verb.insert(format!("{} on {}", privilege.privilege, privilege.object));
         }
     }
-    // Every verb also needs the privileges for reading and recording.
+    // Every verb except `audit` also needs the privileges for reading.
     let reading = lacking.get("read").cloned().unwrap_or_default();
     let allowed: Vec<&str> = lacking
         .iter()
@@ -266,7 +266,8 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
     findings
 }
 
-/// Suggests a command with the ids of the earliest rows, because no list shows such rows.
+/// Reports inbox messages that have no state row. The suggested command names the earliest ones, because no list shows
+/// them.
 fn stateless(found: &OddRows, service: &str) -> Finding {
     let OddRows { count, earliest } = found;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();

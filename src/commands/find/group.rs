@@ -15,7 +15,7 @@ use crate::store::service::find::{Hit, Place};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{Decoded, ReadTx};
 
-/// The most ids written into one command.
+/// The most ids that one suggested command names.
 const NAMED: usize = 3;
 
 /// Rows that contain the text in the same field.
@@ -311,7 +311,7 @@ impl Group {
         next
     }
 
-    /// The flags that select all rows of the group.
+    /// The flag that selects all rows of the group, if there is one.
     fn filter(&self, inside: &MatchedField, sought: &SearchText) -> Option<String> {
         match inside {
             MatchedField::Id => None,

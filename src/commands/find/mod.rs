@@ -94,7 +94,7 @@ impl Find {
                 .hint("give an order number, a tenant, an id or a part of an error")
         })?;
         let begun = Clock::now();
-        // A limit that overflows the clock is as good as no limit.
+        // A limit that would overflow the clock is replaced by one day.
         let end = begun.checked_add(self.within).unwrap_or(begun + Duration::from_secs(86_400));
         let named = match context.store.scope() {
             Scope::Only => Some(1),
@@ -282,7 +282,7 @@ fn extents(results: &[ServiceResults]) -> Vec<Extent> {
     extents
 }
 
-/// `Looked at 40 dead letters and 12 events`
+/// Says what was searched, such as `Looked at 40 dead letters and 12 events`.
 fn describe_extents(extents: &[Extent]) -> String {
     let seen: Vec<String> =
         extents.iter().map(|extent| format!("{} {}", extent.rows, extent.place.rows())).collect();

@@ -180,7 +180,7 @@ impl CheckResult {
         self.answer.as_ref().map_or(&[], |answer| &answer.violations)
     }
 
-    /// Records the findings. Returns false if this role may not write or the server is read-only.
+    /// Records the findings. Returns false, after a warning, if this role may not write or the server is read-only.
     async fn record(&mut self, context: &mut Context<'_>) -> Result<bool> {
         if self.verdict == Verdict::NotApplicable {
             return Ok(true);

@@ -1,4 +1,4 @@
-//! `whizbang invariant ..`: what must hold, proved or disproved by queries.
+//! `whizbang invariant ..`: rules that must always be true, and the queries that check them.
 
 pub mod check;
 pub mod list;

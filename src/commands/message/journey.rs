@@ -38,13 +38,13 @@ const THOROUGH: Duration = Duration::from_secs(86_400);
 struct Start {
     message_id: Uuid,
     correlation: Option<Correlation>,
-    /// Its time, in milliseconds since 1970.
+    /// The time of the message in milliseconds since 1970. Related messages are searched around it.
     around: Option<i64>,
     /// The command that shows it there.
     command: String,
 }
 
-/// A place of trouble. The least is the one to look at first.
+/// A place where a message failed or waits. The one to look at first sorts first.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct Trouble {
     only_waits: bool,
@@ -60,7 +60,8 @@ impl Show {
         let starts: Vec<Start> = starts.into_iter().flat_map(|answer| answer.value).collect();
         let Some(start) = starts.first() else { return unknown(fleet, id) };
         let message = start.message_id;
-        // Only one service knows a dead letter id, and another may have kept the correlation.
+        // Only one service knows a dead letter's id, but another may have kept the correlation. So ask again by the
+        // message id.
         let mut found: Vec<Correlation> =
             starts.iter().filter_map(|start| start.correlation.clone()).collect();
         if message != id && found.iter().all(|correlation| correlation.is_trace) {
@@ -72,7 +73,7 @@ impl Show {
         let correlation = Correlation::best(found);
         let around = starts.iter().filter_map(|start| start.around).min();
 
-        // The id as given finds the work of a projection whose event is missing.
+        // Keep the id that was given too. It finds a projection's work row even if the event is missing.
         let (mut ids, mut left_out) = (BTreeSet::from([message, id]), Vec::new());
         match (&correlation, around) {
             (Some(correlation), Some(around)) => {
@@ -141,7 +142,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
             if !trace.found() {
                 return Ok(None);
             }
-            // Other services know the event, not the work of a projection on it.
+            // Other services know only the event's id, not the id of a projection's work row.
             let message_id = trace.event_id().unwrap_or(trace.message_id);
             let correlation = journey::correlation(tx, &trace).await?;
             let around = uuid_v7_millis(message_id).or_else(|| first_millis(&trace));
@@ -152,7 +153,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
     Ok(found.into_iter().flatten().collect())
 }
 
-/// The time of the oldest row, for an id that holds no time.
+/// The time of the oldest row, for an id that is not a UUIDv7 and so contains no time.
 fn first_millis(trace: &MessageTrace) -> Option<i64> {
     let work = trace.work.iter().map(|row| row.created_at);
     let dead = trace.dead.iter().map(|row| row.letter.dead_lettered_at);
@@ -160,7 +161,7 @@ fn first_millis(trace: &MessageTrace) -> Option<i64> {
     times.filter_map(Instant::unix_micros).min().map(|micros| micros / 1_000)
 }
 
-/// What each search found, with the name of what it searched.
+/// Searches for messages with the same correlation. Each result comes with the name of the place that was searched.
 async fn search(
     context: &mut Context<'_>,
     correlation: &Correlation,
@@ -169,7 +170,7 @@ async fn search(
     let mut found = Vec::new();
     for (place, name, limit) in SEARCHES {
         let limit = if context.globals.output.thorough { THOROUGH } else { limit };
-        // The time to connect does not count.
+        // The clock starts inside the first transaction, so that the time to connect does not count.
         let mut end: Option<Clock> = None;
         let searched = context
             .store
@@ -187,7 +188,7 @@ async fn search(
     Ok(found)
 }
 
-/// Says how far a search came, if it stopped early.
+/// Says how far a search got, if it stopped early.
 fn shortfall(reach: u64) -> Option<String> {
     match reach {
         0 => Some("were not searched in full".to_owned()),

@@ -62,7 +62,8 @@ impl Apply {
                 .hint("use the version of the program that planned it")
         })?;
         if self.change.dry_run {
-            // With no item left there is still something to do: to end the operation.
+            // With no item left, the real run would still end the operation. A count of zero would make a fleet skip
+            // it.
             context.previewed = (left > 0).then_some(Previewed::ready(left.unsigned_abs()));
             report::report_recorded(context, self.id, action.name(), operation.tally()).await?;
             let needs = match (operation.awaits && !self.change.break_glass, context.console.interactive()) {

@@ -33,7 +33,7 @@ impl Decide {
         let operation = find_open(context, self.id).await?;
         expect(&operation, self.change.expect)?;
         let (id, name, tally) = (self.id, operation.action.as_str(), operation.tally());
-        // An approval can be withdrawn.
+        // An approved plan can still be rejected, which withdraws the approval.
         let open = operation.awaits || decision == Decision::Rejected && operation.decision.is_some();
         let Some(digest) = operation.plan_digest.as_deref().filter(|_| open) else {
             return Err(Error::conflict("the operation waits for no approval")

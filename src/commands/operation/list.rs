@@ -1,4 +1,5 @@
-//! `whizbang operation list`: what waits for an approval, is planned or under way. `audit list` has all the others.
+//! `whizbang operation list`: operations that wait for an approval, are planned or are running. `--ended` adds the
+//! rest.
 
 use clap::Args;
 
@@ -17,7 +18,6 @@ pub struct List {
 }
 
 impl List {
-    /// Lists operations, newest first.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let open = ["awaiting-approval", "planned", "running"].map(str::to_owned).to_vec();
         operations(context, if self.ended { Vec::new() } else { open }, &self.page).await

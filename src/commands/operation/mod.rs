@@ -43,7 +43,7 @@ impl Command {
         match self {
             Self::List(list) => list.run(context).await,
             Self::Show(show) => show.run(context).await,
-            // These are the same, because committed items are no longer pending.
+            // Resuming is the same as applying, because both run the items that are still pending.
             Self::Apply(apply) | Self::Resume(apply) => apply.run(context).await,
             Self::Approve(decide) => decide.run(context, Decision::Approved).await,
             Self::Reject(decide) => decide.run(context, Decision::Rejected).await,

@@ -61,7 +61,7 @@ pub fn print_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemF
     }
 }
 
-/// Prints the outcomes of the changed messages, in groups or `each` on its own.
+/// Prints the outcomes of the changed messages in groups, or one row per message if `each` is set.
 ///
 /// Fails with a schema error (7) if the service keeps no dead letters.
 pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, each: bool) -> Result<()> {

@@ -111,7 +111,8 @@ pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) 
         .hint(format!("{} tells what became of its items", command!("operation show {id}"))))
 }
 
-/// The reason for resuming or cancelling, which defaults to the operation's own. `--break-glass` needs a new reason.
+/// The reason for applying, resuming or cancelling, which defaults to the operation's own. `--break-glass` needs a new
+/// reason.
 pub(super) fn reason(
     context: &Context<'_>,
     flags: &mut ChangeFlags,

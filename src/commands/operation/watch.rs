@@ -1,4 +1,4 @@
-//! `whizbang operation watch`: polls until an operation has ended and its messages have settled.
+//! `whizbang operation watch`: polls until an operation has ended and none of its messages waits any more.
 
 use std::collections::BTreeSet;
 use std::time::Duration;

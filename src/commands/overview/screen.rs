@@ -20,7 +20,7 @@ use crate::view::{Layout, wrap};
 /// The width to use without a terminal.
 const WIDTH: usize = 80;
 const INDENT: usize = 2;
-/// A longer text has its command below it.
+/// A text that is wider than this gets its command on the next line.
 const MAX_TEXT_BEFORE_COMMAND: usize = 44;
 /// The levels of the chart of dead letters per hour.
 const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
@@ -278,7 +278,7 @@ impl Screen {
         let text = match (most, last) {
             (_, None) => "no dead letters".to_owned(),
             (0, Some(last)) => format!("dead letters: none within a day, {last}"),
-            // The chart would show the hours that were not read as quiet.
+            // Draw no chart, because the hours that were not read would look quiet.
             (_, Some(last)) if service.parts.contains(&Part::DeadLetters) => {
                 format!("dead letters: at least {} within a day, {last}", hours.iter().sum::<i64>())
             }

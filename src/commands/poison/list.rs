@@ -53,7 +53,7 @@ pub struct List {
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut filter = self.filter.filter(&context.settings)?;
-        // An earlier incarnation may count, so the row itself need not have been tried often.
+        // Earlier failures of the same message count too, so `--by-signature` sets no minimum of attempts.
         if self.by_signature {
             // A row without an error has no signature. Matching the empty string lets the database skip those rows.
             filter
@@ -119,7 +119,7 @@ impl Place {
         }
     }
 
-    /// Where the page begins when this is the last row shown.
+    /// Where the next page begins when this is the last row shown.
     fn start(&self, inclusive: bool) -> Start {
         let (tries, (created_at, message_id), own) = match self {
             Self::Attempts { tries, stored, table } => (Some(tries.0), *stored, *table),
@@ -168,7 +168,8 @@ impl listing::List for PoisonCandidates {
         limit: i64,
         shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
-        // Without a condition on attempts every waiting row is a candidate, and most of those never failed.
+        // Without a minimum of attempts every waiting row is a candidate, and most never failed. It is then faster to
+        // filter by signature and verdict before paging.
         let messages = &self.filter.messages;
         let judged = messages.is_judged() && messages.attempts.least.is_none_or(|least| least == 0);
         let candidates = Candidates { filter: &self.filter, judged, order: self.order };
@@ -256,17 +257,17 @@ async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTre
     Ok(facts.into_iter().filter_map(|(key, facts)| stalls(facts).then_some(key)).collect())
 }
 
-/// `stalls` means that the row never dies: no claim takes or finishes it, or the service keeps no dead letters and
-/// retries forever.
+/// Works out when the row dies at the earliest. `stalls` means that it never does: no claim takes or finishes it, or
+/// the service keeps no dead letters and retries forever.
 fn candidate(row: WorkRow, max_attempts: i32, stalls: bool, now: Instant, judged: Judged) -> Candidate {
     let state = row.state(now);
-    // The fate of a leased row is unknown until its worker reports.
     let dies_in = match state {
         // A row that was never tried may well succeed.
         _ if stalls || row.tries() == 0 => None,
         WorkState::Waiting | WorkState::Retrying | WorkState::Scheduled => {
             dies_in(row.table, row.counter(), row.tries(), max_attempts, row.scheduled_for, now)
         }
+        // The fate of a leased row is unknown until its worker reports.
         _ => None,
     };
     Candidate { work: row, state, dies_in, judged }

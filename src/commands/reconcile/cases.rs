@@ -107,7 +107,7 @@ impl Case {
 
 #[derive(Default)]
 pub(super) struct Reconciliation {
-    /// First the cases that break an invariant or the ledger, then the longest overdue.
+    /// First the cases that are not overdue, then the overdue ones, the longest overdue first.
     pub cases: Vec<Case>,
     /// Cases beyond the limit.
     pub left_out: u64,
@@ -115,7 +115,7 @@ pub(super) struct Reconciliation {
     pub unknown: u64,
     /// Sagas that could not be compared with the ledger.
     pub uncompared: u64,
-    /// Sagas that changed after the ledger was made.
+    /// Sagas that differ from the ledger, but changed after it was made.
     pub not_yet_reported: u64,
     /// Invariants that could not be checked, and why.
     pub unchecked: Vec<(String, Error)>,

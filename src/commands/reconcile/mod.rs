@@ -1,4 +1,5 @@
-//! `whizbang reconcile`: finds what sagas of one kind left undone, asks the participants, and proposes or makes the repairs.
+//! `whizbang reconcile`: finds what sagas of one kind left undone, asks the participants, and proposes or makes the
+//! repairs.
 
 mod cases;
 mod ledger;
@@ -158,7 +159,7 @@ fn warn_of_production(context: &mut Context<'_>, service: &str, proposed: u64) -
     changes::agree(context, Action::Reconcile, service, true, (count, count), |_| {}).map(drop)
 }
 
-/// The exit code for these repair results.
+/// The exit code for these repair results. If all were skipped, that counts as partial (3) rather than as a conflict.
 fn status(results: &[ItemResult]) -> ExitStatus {
     match saga::repair::status(results) {
         ExitStatus::Conflict => ExitStatus::Partial,

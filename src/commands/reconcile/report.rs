@@ -60,7 +60,7 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
     }
     let repairs = found.cases.iter().filter(|case| case.is_repair() && case.repaired.is_none()).count();
     match intent {
-        // A run that makes repairs refuses them while an invariant cannot be checked.
+        // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
         Intent::Propose if repairs > 0 && found.unchecked.is_empty() => {
             // Suggest the same command, because another ledger or other limits could propose more.
             context.console.note(&format!(

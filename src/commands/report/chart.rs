@@ -70,7 +70,7 @@ fn x(window: &Window, time: Instant) -> f64 {
 fn bars(window: &Window, layers: &[Layer<'_>], most: i64, clock: Clock) -> Html {
     let mut bars = Vec::new();
     for (period, edges) in window.edges.windows(2).enumerate() {
-        // Neither a short period nor a small count may vanish.
+        // Bars have a minimum width and height, so that a short period or a small count stays visible.
         let width = (x(window, edges[1]) - x(window, edges[0]) - 0.4).max(0.5);
         let mut top = AXIS;
         for layer in layers.iter().filter(|layer| layer.series.periods[period] > 0) {

@@ -1,4 +1,4 @@
-//! Times as a report shows them. They are never relative, because it is read later.
+//! Formats times for a report. They are never relative, because a report is read later.
 
 use chrono::{DateTime, FixedOffset, Local};
 

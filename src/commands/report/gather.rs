@@ -41,7 +41,7 @@ impl Report {
     pub async fn gather(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
         let usual = context.store.limits().statement;
         let within = self.within.unwrap_or(if usual.is_zero() { WITHIN } else { usual.min(WITHIN) });
-        // To PostgreSQL, zero means no limit.
+        // Allow at least a millisecond, because PostgreSQL reads zero as no limit.
         context.store.limit_statements(within.max(Duration::from_millis(1)));
         let incidents = self.read_services(context).await;
         context.store.limit_statements(usual);
@@ -110,7 +110,7 @@ impl Reader<'_> {
         self.store.limits().statement
     }
 
-    /// `what` completes "Could not read ..".
+    /// Reads one part, and notes a gap if that fails. `what` completes the sentence "Could not read ..".
     pub async fn read<T>(
         &mut self,
         part: Part,
@@ -133,7 +133,7 @@ impl Reader<'_> {
             None | Some(ExitStatus::Schema | ExitStatus::Forbidden) => {
                 format!("Could not read {what}: {error}")
             }
-            // The server may quote a value from a row.
+            // Mask the error, because the server may quote a value from a row in it.
             Some(_) => format!("Could not read {what}: {}", masked(error)),
         };
         self.gaps.push(Gap { part, why, failed: status != Some(ExitStatus::Schema) });

@@ -1,4 +1,4 @@
-//! Markup in which texts stay texts: `html!` escapes every argument that is not [`Html`] already.
+//! Builds HTML safely: `html!` escapes every argument that is not [`Html`] already.
 
 use crate::domain::tools::text::escape_terminal;
 
@@ -29,14 +29,14 @@ impl Markup for str {
     }
 }
 
-/// A count.
+/// An integer is a count, and gets thousands separators.
 impl Markup for i64 {
     fn markup(&self) -> String {
         super::summary::grouped(self)
     }
 }
 
-/// A coordinate.
+/// A float is a coordinate, and gets two decimals.
 impl Markup for f64 {
     fn markup(&self) -> String {
         format!("{self:.2}")

@@ -98,7 +98,7 @@ pub struct Task {
 pub struct Gap {
     pub part: Part,
     pub why: String,
-    /// Reading failed. Otherwise there is nothing to read, it was not asked for, or a list was cut.
+    /// True if reading failed. False if there is nothing to read, it was not asked for, or a list was cut.
     pub failed: bool,
 }
 
@@ -141,7 +141,7 @@ impl Source {
 }
 
 impl Incident {
-    /// `orders on shop`, with the profile where that says more.
+    /// The name, such as `orders on shop`. The profile is added if it differs from both names.
     pub fn name(&self) -> String {
         let profile = self.profile.as_ref().filter(|name| **name != self.service && **name != self.database);
         let profile = profile.map(|name| format!(" ({name})")).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! The report for programs. It has the numbers of the page.
+//! The report in machine formats. It has the same numbers as the page.
 
 use super::incident::{Change, ErrorGroup, Gap, Incident, Sum, Task};
 use crate::domain::tables::WorkTable;

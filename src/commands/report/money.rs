@@ -18,12 +18,12 @@ const NO_PATH: &str = "The money in dead letters is not known. Say where it is i
 const NO_SAGAS: &str = "The money in sagas is not known. Configure a `[saga.NAME]` whose query has the columns \
     `amount` and `currency`.";
 
-/// A place in the body of a message, as keys from the envelope of its dead letter.
+/// A place in the body of a message, as the keys that lead there from the envelope of its dead letter.
 #[derive(Clone, Debug)]
 pub(super) struct BodyPath(Vec<String>);
 
 impl BodyPath {
-    /// Reads a path as `--where` has it.
+    /// Parses a path that is written as for `--where`.
     pub fn parse(text: &str) -> std::result::Result<Self, String> {
         let clause = format!("{text}=").parse::<WhereClause>().ok().filter(|clause| clause.value.is_empty());
         let mut path = clause.ok_or("write keys with dots between them, as in `payload.total.amount`")?.path;
@@ -66,7 +66,8 @@ pub(super) async fn in_bodies(
 /// Kind, id, start and amount of a saga. The id alone is not enough, because two services may both count from 1.
 type Identity = (String, String, Option<Instant>, Option<String>);
 
-/// The sagas in the sums of earlier services. A query that names its schema gives the same ones for every service.
+/// The sagas that were already summed for earlier services. A query that names its schema returns the same sagas for
+/// every service.
 pub(super) type Summed = BTreeSet<Identity>;
 
 pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summed: &mut Summed) -> Vec<Sum> {
@@ -110,7 +111,7 @@ pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summe
 
 /// Sums the sagas that began before `until` and have not ended.
 ///
-/// Also counts those whose state is not known, and those that are `summed` already.
+/// Also returns how many sagas have an unknown standing, and how many were left out because they are in `summed`.
 async fn of_kind(
     tx: &mut ReadTx<'_>,
     definition: &Definition,

@@ -114,7 +114,7 @@ fn gaps(incident: &Incident, part: Part) -> Html {
     incident.left_out.iter().filter(|gap| gap.part == part).map(|gap| note(&gap.why)).collect()
 }
 
-/// A list, or the sentence `empty`.
+/// Renders a list, or the sentence `empty` if there are no rows.
 fn list<T>(class: &str, rows: &[T], empty: &str, row: impl Fn(&T) -> Html) -> Html {
     if rows.is_empty() {
         return html!("<p class='empty'>{}</p>", empty);

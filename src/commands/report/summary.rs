@@ -13,7 +13,7 @@ pub(super) struct Figure {
     pub detail: String,
 }
 
-/// `1,234,567.50`.
+/// Adds thousands separators, as in `1,234,567.50`.
 pub(super) fn grouped(number: impl ToString) -> String {
     let mut text = number.to_string();
     let mut at = text.find('.').unwrap_or(text.len());
@@ -28,7 +28,7 @@ pub(super) fn counted(count: i64, one: &str, many: &str) -> String {
     format!("{} {}", grouped(count), if count == 1 { one } else { many })
 }
 
-/// Whether anything is left to do: a state as `check` has them, and a sentence.
+/// Says whether anything is left to do, as a state of `check` (such as `warning`) and as a sentence.
 pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
     match incident.needs.as_deref() {
         Some([]) if !incident.lacks(Part::Needs) => ("ok", "The checks find nothing left to do.".to_owned()),
@@ -126,7 +126,7 @@ pub(super) fn amount(sum: &Sum) -> String {
     }
 }
 
-/// The summary for a terminal. Among `several`, the verdict says which service it is about.
+/// The summary for a terminal. If there are `several` services, the verdict names the one it is about.
 pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: bool) -> String {
     let mut lines = vec![format!("{}, {}", incident.name(), clock.window(&incident.window)), String::new()];
     let figures = figures(incident).map(|Figure { label, value, detail }| {

@@ -47,7 +47,7 @@ pub struct RunbookArgs {
     yes: bool,
 }
 
-/// The file that `--example` prints, and the help and the documentation show.
+/// The example that `--example` prints. The help and the documentation show it too.
 const EXAMPLE: &str = include_str!("example.toml");
 
 impl RunbookArgs {

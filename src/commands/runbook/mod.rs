@@ -1,4 +1,4 @@
-//! `whizbang runbook`: the commands of a file, one after the other.
+//! `whizbang runbook`: runs the commands of a file, one after the other.
 
 mod args;
 mod file;

@@ -18,7 +18,7 @@ use crate::domain::runbook::{Step, StepOutput};
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, PARENT_OPERATION};
 
-/// More than any report of a runbook's step needs.
+/// The most bytes of a step's output that are kept. No report should come near this.
 const LONGEST_OUTPUT: u64 = 16 * 1024 * 1024;
 /// How long a step gets to cancel its statement after a timeout or a request to stop.
 const GRACE: Duration = Duration::from_secs(15);
@@ -99,8 +99,8 @@ impl Launcher {
     }
 }
 
-/// Makes a step of a runbook's operation end with the runbook, even if that is killed, because the next run may start
-/// at once.
+/// If this process is a step of a runbook that makes changes, it ends when the runbook does, even if the runbook is
+/// killed. Otherwise it could overlap with the next run, which may start at once.
 ///
 /// This works only on Linux. Elsewhere the step runs to completion.
 #[cfg_attr(not(target_os = "linux"), allow(unused_variables))]

@@ -167,7 +167,7 @@ impl Steps<'_> {
         summary.insert("operation_id".to_owned(), json!(operation));
         summary.insert("exit_code".to_owned(), json!(exit as u8));
         summary.extend(tally.fields().into_iter().map(|(key, value)| (key.to_owned(), value)));
-        // Cron mails whatever is printed.
+        // Cron mails whatever is printed, so a quiet run that succeeds prints no report.
         let nothing_to_say = context.globals.output.quiet && exit == ExitStatus::Ok;
         if nothing_to_say && context.console.layout().is_for_people() {
             return Ok(());

@@ -23,7 +23,7 @@ use crate::store::{Request, Settled};
 
 /// Probes per second.
 const RATE: u32 = 10;
-/// The invariant that a repair is recorded under when the saga has no known problem.
+/// The invariant that a repair is recorded under when no other one fits.
 const BY_HAND: &str = "by-hand";
 
 #[derive(Args, Clone, Debug)]
@@ -107,7 +107,7 @@ impl ByHand {
         finish(context, &definition, repair.action(), repaired).await
     }
 
-    /// Plans the repair, which a second person has to approve.
+    /// Plans a repair that a second person has to approve. With `--break-glass` it is carried out without the approval.
     async fn propose(
         &self,
         context: &mut Context<'_>,
@@ -197,7 +197,8 @@ async fn finish(
 
 /// Picks the invariant to record the repair under, so that one problem is not repaired twice under two names.
 ///
-/// An open repair takes precedence, then an earlier one, then a known problem.
+/// An open repair of the same kind comes first, then an earlier one, then the saga's open finding if it has exactly
+/// one.
 fn choose_invariant(
     definition: &Definition,
     known: &[RecordedRepair],

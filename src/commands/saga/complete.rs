@@ -14,7 +14,8 @@ pub struct Complete {
 }
 
 impl Complete {
-    /// Plans the repair and exits with declined (5). After approval, `operation apply` carries it out.
+    /// Plans the repair and exits with declined (5), unless `--break-glass` is given. After approval, `operation apply`
+    /// carries it out.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.by_hand.run(context, Repair::Complete).await
     }

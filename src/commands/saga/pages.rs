@@ -32,7 +32,8 @@ impl Position for Place {
     }
 }
 
-/// Collects the first rows after a cursor from an unordered stream. It holds at most two pages or 1,000 rows.
+/// Collects the first rows after a cursor from an unordered stream. It holds about two pages or 1,000 rows, whichever
+/// is more.
 pub struct PageCollector<R> {
     after: Option<(Place, String)>,
     /// See [`Context::cursor_prefix`].

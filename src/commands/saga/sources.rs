@@ -57,7 +57,7 @@ impl SagaFlags {
         Ok(definitions)
     }
 
-    /// The definitions for a list. In a fleet it is normal that some services have other sagas, or none.
+    /// Like `definitions`, but in a fleet a missing kind is no error, because services have different sagas or none.
     pub fn to_list(&self, context: &mut Context<'_>) -> Result<Vec<Definition>> {
         if context.fleet_member().is_none() {
             return self.definitions(context);
@@ -71,7 +71,7 @@ impl SagaFlags {
     }
 }
 
-/// Says on standard error that values could not be read.
+/// Notes how many sagas have values that cannot be read.
 pub fn note_odd(context: &mut Context<'_>, odd: u64) {
     if odd > 0 {
         context
@@ -80,7 +80,7 @@ pub fn note_odd(context: &mut Context<'_>, odd: u64) {
     }
 }
 
-/// Passes every saga to `take`, kind by kind, together with the server's time.
+/// Passes every saga to `take`, kind by kind, together with the server's time (or WHIZBANG_NOW, if that is set).
 ///
 /// A failed query does not stop the others: it causes a warning and exit code 3. If all fail, the first error is
 /// returned.
@@ -183,7 +183,7 @@ pub async fn find(
         }
     }
     let status = after_queries(context, definitions, failed)?;
-    // A UUID may be typed in capitals.
+    // Compare without regard to case, because a UUID may be typed in capitals.
     let places: BTreeMap<String, usize> =
         ids.iter().enumerate().rev().map(|(place, id)| (id.to_ascii_lowercase(), place)).collect();
     found.sort_by_key(|found| places.get(&found.saga.saga_id.to_ascii_lowercase()));

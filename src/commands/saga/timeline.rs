@@ -1,4 +1,4 @@
-//! What happened to a saga, as one timeline: its row, its steps, its messages.
+//! What happened to a saga, as one timeline of its row, steps, messages, findings and repairs.
 
 use uuid::Uuid;
 
@@ -23,7 +23,7 @@ pub struct Entry {
     /// The kind of event, in a word or two.
     pub what: &'static str,
     pub detail: String,
-    /// The message, for `message show` and the verbs.
+    /// The id to give to `message show` and to commands that change the message.
     pub message_id: Option<Uuid>,
     pub dead_letter_id: Option<Uuid>,
 }

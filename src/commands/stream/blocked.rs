@@ -69,7 +69,6 @@ pub struct Blocked {
 }
 
 impl Blocked {
-    /// Explains one stream, or lists the blocked ones.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.oldest {
             let found = context.store.read_each(async |tx| streams::oldest(tx, &self.tables).await).await?;

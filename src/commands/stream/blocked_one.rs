@@ -330,7 +330,7 @@ const COMMANDS: &[Field<String>] = &[Column::new("command", "the commands of the
     .whole()
     .shows(|command| command.as_str().into())];
 
-/// What a person needs to decide; the rest is there with `--wide`.
+/// The columns that a person needs in order to decide what to do. `--wide` shows the rest.
 static BRIEF: Brief = Brief {
     by: "state",
     values: &["blocked", "stalled", "waiting", "moving", "unknown"],
@@ -445,7 +445,7 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
             &FURTHER,
         )
         .shows(|lane| rows_or_null(FURTHER, &lane.diagnosis.further)),
-        // The verdict decides which remedy comes first.
+        // The remedies need the verdict, because it decides which of them comes first.
         Column::nested(
             "remedies",
             "what each remedy would do to this stream, the one that fits first",

@@ -56,7 +56,7 @@ pub(super) async fn stream_of(context: &mut Context<'_>, id: Uuid) -> Result<Uui
     let resolved = context.store.read(async |tx| resolve(tx, id).await).await?;
     Ok(match resolved.subject(id) {
         Subject::Stream(stream) => stream,
-        // Assume a stream that no index finds, such as one with only inbox rows.
+        // A message without a stream has no stream to park, so its id is passed on and matches no rows.
         Subject::Message(_) => id,
     })
 }

@@ -174,7 +174,7 @@ pub(in crate::commands) fn explained(
     }
 }
 
-/// An entry with its state as a word, and whether it blocks.
+/// An entry with its state as a word, and whether it blocks others.
 pub struct ExplainedEntry {
     entry: Entry,
     state: String,

@@ -84,7 +84,8 @@ impl Watch {
             line.row(&KIND, &sample).map_err(output_failure)?;
             line.finish(None, &sample::summary(1)).map_err(output_failure)?;
             before = Some(sample);
-            // The warning usually comes at the end, which an endless run never reaches.
+            // The warning about partial counts is normally printed when the command ends, which an endless run never
+            // does.
             warned = warned || (self.samples.is_none() && depth::warn(context));
             count += 1;
             if self.samples.is_some_and(|samples| count >= samples) {

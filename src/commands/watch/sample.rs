@@ -54,7 +54,7 @@ impl Sample {
         Self { since: Some(previous.vitals.now), previous_counters: previous.counters.clone(), ..self }
     }
 
-    /// A table's flow since the previous sample. `None` if there is none, or the counters were reset in between.
+    /// A table's flow since the previous sample. `None` for the first sample, or if the counters were reset in between.
     pub(super) fn flow(&self, table: &str) -> Option<Flow> {
         let of = |counters: &[Counter]| counters.iter().find(|counter| counter.table_name == table).cloned();
         let (now, then) = (of(&self.counters)?, of(&self.previous_counters)?);

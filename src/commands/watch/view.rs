@@ -231,7 +231,6 @@ impl View {
     }
 }
 
-/// The display name of a work table.
 fn display_name(table: &str) -> &str {
     if table == WorkTable::Perspective.name() { "projections" } else { table }
 }

@@ -13,7 +13,7 @@ use crate::fleet::{self, Fleet};
 use crate::store::service::dead_letter_groups::Group;
 use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
-/// One error in all services. It has at least one share, the largest first.
+/// One error in all services. There is at least one share, and the largest comes first.
 pub struct FleetGroup {
     shares: Vec<Share>,
 }
@@ -32,7 +32,8 @@ impl ByError {
         let answers = fleet.ask(async |context| {
             depth::choose(context, layout.is_for_people())?;
             let filter = self.filter.clone().filter(&context.settings)?;
-            // An error that is small in each service may be the largest of the fleet, so the limit comes last.
+            // An error that is rare in each service may be the most frequent of the fleet, so `--limit` is applied
+            // after merging.
             let homes = fetch(context, &filter, i64::MAX, self.work, false).await?;
             filter.messages.local_times().iter().for_each(|note| context.console.note(note));
             depth::warn(context);

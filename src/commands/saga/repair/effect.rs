@@ -9,7 +9,7 @@ use crate::error::{ExitStatus, Result};
 use crate::store::Request;
 use crate::store::record::repairs::{Refusal, RepairAttempt};
 
-/// Runs the effect. A refusal means that nothing was done, an error that the database is unreachable.
+/// Runs the effect. A refusal means that nothing was done. An error means that the database is unreachable.
 pub async fn make(
     context: &mut Context<'_>,
     begin: RepairAttempt<'_>,

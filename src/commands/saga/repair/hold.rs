@@ -97,7 +97,7 @@ fn comes_back(letter: &DeadLetter, recovery: RecoveryRules) -> bool {
     source != Some(SourceTable::Perspective) && letter.next(recovery).comes_back()
 }
 
-/// Operations that held something, the last one first.
+/// The operations that held something, the last one first, each with its action and ids.
 #[derive(Clone, Debug, Default)]
 pub struct Held(Vec<(Uuid, Action, Vec<Uuid>)>);
 
@@ -146,7 +146,7 @@ pub async fn hold(
 ) -> Result<Option<Refusal>> {
     let author = || Author::with_text(context, format!("{}: {}", whole.action.name(), whole.reason));
     let (rows_author, letters_author) = (author()?, author()?);
-    // The service may delete a parked row, but the record keeps a copy.
+    // Accept that the service may delete a parked row, because the record keeps a copy of it.
     let (kept, parked): (Value, Value) =
         (json!({"generation": pending.generation}), json!({"overrides": ["--accept-deletion"]}));
     let rows = match &pending.generation {

@@ -1,4 +1,5 @@
-//! Repairs one saga: hold its messages, probe, record the intent, run the effect, probe again, record the result.
+//! Repairs one saga: probe, record the start, run the effect, probe again, record the result. Before the effect, a
+//! compensation also holds the saga's messages and repeats the probes.
 //!
 //! Only one session at a time repairs a saga, and it resumes whatever an earlier attempt left. A command's effect is
 //! never repeated unless a person asks for it, and only the participants can confirm that it is done.
@@ -103,8 +104,8 @@ pub async fn run(
 
 /// Carries out a repair that a second person has approved.
 ///
-/// A refusal is a conflict (6): nothing has changed, and the approval stays valid. Without an approval it is declined
-/// (5).
+/// A refusal before the repair has started is a conflict (6): nothing has changed, and the approval stays valid.
+/// Without an approval it fails with declined (5).
 pub async fn run_planned(
     context: &mut Context<'_>,
     task: &Task<'_>,
@@ -139,8 +140,8 @@ async fn key(context: &mut Context<'_>, task: &Task<'_>) -> Result<Key> {
     Ok(task.key(service.await?))
 }
 
-/// Locks the saga for the whole repair. Other sessions keep off, and whoever gets the lock next knows that this one has
-/// ended.
+/// Locks the saga for the whole repair. This keeps other sessions out, and tells whoever gets the lock next that this
+/// attempt has ended.
 async fn lock(context: &mut Context<'_>, key: &Key) -> Result<Attempt> {
     let name = format!("repair {} {} {}", key.service, key.saga, key.saga_id);
     context.store.try_lock(&[name]).await
@@ -275,8 +276,8 @@ async fn confirm(
     Ok(AttemptResult { tried: Some(begun.operation_id), ..attempted })
 }
 
-/// Starts the repair, holds pending messages, probes again, and runs the effect. After a refusal the caller must clean
-/// up.
+/// Probes, records the start, and runs the effect. A compensation first holds the pending messages and probes again.
+/// After a refusal the caller must release what is held.
 async fn make(
     context: &mut Context<'_>,
     task: &Task<'_>,
