@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn without_an_image_nothing_is_claimed() {
+    fn no_change_is_listed_if_an_image_is_missing() {
         assert!(changes(None, Some(&json!({"scheduled_for": null}))).is_empty());
         assert!(changes(Some(&json!({"a": 1})), None).is_empty());
     }

@@ -107,8 +107,8 @@ async fn verify(
     if broken.is_some() {
         return Ok(broken);
     }
-    let last_there = head.last.unwrap_or(0);
-    let end = if last_there > head.sequence {
+    let last_stored = head.last.unwrap_or(0);
+    let end = if last_stored > head.sequence {
         Err((head.sequence + 1, Break::Head))
     } else {
         chain.finish(head.sequence, &head.hash)

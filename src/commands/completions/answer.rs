@@ -10,7 +10,7 @@ use super::values::{Completer, with_values};
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::settings::{Env, SettingsFlags};
 
-const WIDEST: usize = 80;
+const DESCRIPTION_WIDTH: usize = 80;
 
 /// Returns the completions for the command line in `argv`, formatted for `shell`.
 pub fn answer(shell: &str, program: clap::Command, argv: &[OsString], env: Env) -> String {
@@ -43,7 +43,7 @@ fn line(shell: &str, candidate: &CompletionCandidate) -> String {
     let value = escape_terminal(&value);
     let about = candidate.get_help().map(ToString::to_string).unwrap_or_default();
     let about = escape_terminal(first_line(&about)).into_owned();
-    let about = truncate_width(&about, WIDEST);
+    let about = truncate_width(&about, DESCRIPTION_WIDTH);
     let (value, between, about) = match shell {
         // In zsh a colon separates the value from its description.
         "zsh" => (value.replace('\\', r"\\").replace(':', r"\:"), ':', about.replace('\\', r"\\")),
@@ -114,7 +114,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn words_lose_the_quotes_that_a_shell_would_take() {
+    fn shell_quotes_are_removed() {
         for (typed, meant) in [
             ("'a b'", "a b"),
             (r#""a \"b""#, r#"a "b"#),
@@ -127,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn the_flags_of_the_connection_count_wherever_they_stand() {
+    fn connection_flags_are_found_anywhere_in_the_line() {
         let line = "whizbang dlq show  --profile=a --schema s --schema=t --limit 3 --profile";
         let flags = connection(&line.split(' ').map(str::to_owned).collect::<Vec<_>>());
         assert_eq!(flags.profile.as_deref(), Some("a"));

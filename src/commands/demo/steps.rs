@@ -16,15 +16,15 @@ pub(super) const STEPS: &[Step] = &[
     },
     Step {
         why: "Why is this stream stuck, and what helps?",
-        words: |cast| ask(&format!("stream blocked {} --table outbox", cast.parked_stream), []),
+        words: |ids| ask(&format!("stream blocked {} --table outbox", ids.parked_stream), []),
     },
     Step {
         why: "Move its first message away. A dry run shows the effect first.",
-        words: |cast| ask(&format!("promote {} --dry-run --reason", cast.parked_message), [CANCELLED]),
+        words: |ids| ask(&format!("promote {} --dry-run --reason", ids.parked_message), [CANCELLED]),
     },
     Step {
         why: "Now do it. Each change needs a reason, and is recorded.",
-        words: |cast| ask(&format!("promote {} --yes --reason", cast.parked_message), [CANCELLED]),
+        words: |ids| ask(&format!("promote {} --yes --reason", ids.parked_message), [CANCELLED]),
     },
     Step {
         why: "Dead letters are messages that failed too often. Of which errors?",
@@ -32,7 +32,7 @@ pub(super) const STEPS: &[Step] = &[
     },
     Step {
         why: "What happened to this one? The message broker did not answer in time.",
-        words: |cast| ask(&format!("dlq show {}", cast.dead_letter), []),
+        words: |ids| ask(&format!("dlq show {}", ids.dead_letter), []),
     },
     Step {
         why: "The broker works again. Replay what failed because of it.",
@@ -51,7 +51,7 @@ pub(super) const STEPS: &[Step] = &[
     },
     Step {
         why: "What became of the replayed messages?",
-        words: |cast| ask(&format!("operation show {} --outcomes", cast.last_operation), []),
+        words: |ids| ask(&format!("operation show {} --outcomes", ids.last_operation), []),
     },
 ];
 

@@ -39,8 +39,8 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         command.arg0(printed::program()).args(&words).stdin(Stdio::null());
         for (name, _) in env::vars_os() {
             let shown = name.to_string_lossy();
-            let leads = ["WHIZBANG_", "PG"].iter().any(|prefix| shown.starts_with(prefix));
-            if leads && !INHERITED_VARIABLES.contains(&shown.as_ref()) {
+            let is_setting = ["WHIZBANG_", "PG"].iter().any(|prefix| shown.starts_with(prefix));
+            if is_setting && !INHERITED_VARIABLES.contains(&shown.as_ref()) {
                 command.env_remove(&name);
             }
         }
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_each_step_is_about_fits_a_narrow_terminal() {
+    fn step_headings_fit_a_narrow_terminal() {
         let longest = STEPS.iter().map(|step| "[10/10] ".len() + step.why.len()).max();
         assert!(longest <= Some(80), "{longest:?}");
     }

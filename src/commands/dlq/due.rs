@@ -40,13 +40,13 @@ impl Due {
     /// Lists dead letters in the order in which the service will get to them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let filter = self.filter.filter(&context.settings)?;
-        let due = |status: &&RecoveryStatus| !DUE.contains(status);
-        if let Some(status) = filter.statuses.iter().find(due) {
+        let never_due = |status: &&RecoveryStatus| !DUE.contains(status);
+        if let Some(status) = filter.statuses.iter().find(never_due) {
             return Err(Error::usage(format!("the service never puts back by itself what is {status}"))
                 .hint(format!("ask for --status pending or recovering, or see {}", command!("dlq list"))));
         }
         let (now, recovery, campaigns) = (Cell::new(Instant::Infinity), Cell::default(), Cell::default());
-        let list = DueLetters { filter, now, recovery, campaigns, deserted: RefCell::default() };
+        let list = DueLetters { filter, now, recovery, campaigns, without_instance: RefCell::default() };
         listing::run(context, &list, &self.page).await
     }
 }
@@ -67,7 +67,7 @@ struct DueLetters {
     /// Canary campaigns that are under way.
     campaigns: Cell<usize>,
     /// Services without a live instance. They recover nothing.
-    deserted: RefCell<BTreeSet<String>>,
+    without_instance: RefCell<BTreeSet<String>>,
 }
 
 pub struct DueLetter {
@@ -111,7 +111,7 @@ impl listing::List for DueLetters {
         self.now.set(tx.now());
         self.recovery.set(tx.capabilities().recovery());
         if after.is_none() && instances::live(tx).await?.is_empty() {
-            self.deserted.borrow_mut().insert(tx.capabilities().service.clone());
+            self.without_instance.borrow_mut().insert(tx.capabilities().service.clone());
         }
         if after.is_none() && tx.capabilities().reads("wh_dlq_probe_campaigns") && campaigns::any(tx).await? {
             let campaigns = campaigns::list(tx, CAMPAIGNS).await?.unwrap_or_default();
@@ -170,13 +170,13 @@ impl listing::List for DueLetters {
         let campaigns = campaigns.map(|running| {
             format!("{running}, by which the service also puts back held dead letters, which are not listed here: see {}", command!("dlq campaigns"))
         });
-        let deserted = self.deserted.borrow();
-        let deserted = deserted.iter().map(|service| {
+        let without_instance = self.without_instance.borrow();
+        let without_instance = without_instance.iter().map(|service| {
             format!(
                 "no instance of {service} is alive: none of its dead letters is put back until one starts"
             )
         });
-        [scan_note(self.recovery.get())].into_iter().chain(campaigns).chain(deserted).collect()
+        [scan_note(self.recovery.get())].into_iter().chain(campaigns).chain(without_instance).collect()
     }
 }
 

@@ -30,7 +30,8 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
     findings.extend(isolated("era", found.map(|found| vec![era(&found)]))?);
     if !unknown.is_empty() {
         let tried = store.try_out(service).await;
-        findings.extend(isolated("unknown-schema", tried.map(|wrong| vec![newer(&unknown, wrong)]))?);
+        findings
+            .extend(isolated("unknown-schema", tried.map(|wrong| vec![unknown_schema(&unknown, wrong)]))?);
     }
     let dead_letters = store.read_of(service, async |tx| Ok(tx.capabilities().dead_letters())).await;
     let dead_letters = dead_letters.unwrap_or_default();
@@ -91,7 +92,7 @@ fn era(capabilities: &Capabilities) -> Finding {
 }
 
 /// Reports an unknown schema. `wrong` says what went wrong when the service's functions were tried out.
-fn newer(unknown: &str, wrong: Option<String>) -> Finding {
+fn unknown_schema(unknown: &str, wrong: Option<String>) -> Finding {
     let text = format!("this version does not know {unknown}");
     match wrong {
         None => Finding::new(

@@ -16,7 +16,7 @@ use crate::store::service::{dead_letters, work_rows};
 use crate::store::{Decoded, ReadTx};
 
 /// The most ids that one suggested command names.
-const NAMED: usize = 3;
+const MAX_NAMED_IDS: usize = 3;
 
 /// Rows that contain the text in the same field.
 pub struct Group {
@@ -278,7 +278,7 @@ impl Group {
             (Place::DeadLetters, filter) => {
                 let ids = || {
                     let ids: Vec<String> =
-                        self.hits.iter().take(NAMED).map(|hit| hit.id.to_string()).collect();
+                        self.hits.iter().take(MAX_NAMED_IDS).map(|hit| hit.id.to_string()).collect();
                     ids.join(" ")
                 };
                 next.push(of(match &filter {
@@ -289,7 +289,9 @@ impl Group {
                 if self.replays.iter().any(|replay| replay.goes_back) {
                     match filter {
                         Some(filter) => next.push(of(command!("replay {filter}"))),
-                        None if self.hits.len() <= NAMED => next.push(of(command!("replay {}", ids()))),
+                        None if self.hits.len() <= MAX_NAMED_IDS => {
+                            next.push(of(command!("replay {}", ids())))
+                        }
                         None => {}
                     }
                 }

@@ -25,7 +25,7 @@ use crate::store::service::sagas;
 use crate::view::{Column, InService, Kind, Shape, Summary};
 
 /// The largest group that is judged for a replay. More would take long, and `dlq list` suits them better.
-const JUDGED: usize = 50;
+const MAX_JUDGED: usize = 50;
 
 #[derive(Args, Clone, Debug)]
 pub struct Find {
@@ -156,8 +156,8 @@ impl Find {
             let mut searched = search(tx, place, sought, until).await?;
             let hits = std::mem::take(&mut searched.hits);
             for group in group::of_hits(tx, place, hits).await? {
-                let apart = results.groups.iter_mut().try_fold(group, |group, known| known.join(group));
-                results.groups.extend(apart);
+                let unmerged = results.groups.iter_mut().try_fold(group, |group, known| known.join(group));
+                results.groups.extend(unmerged);
             }
             results.searched.push((place, searched));
         }
@@ -167,7 +167,7 @@ impl Find {
     /// Works out what a replay would do with the dead letters that were found.
     async fn judge(&self, context: &mut Context<'_>, results: &mut [ServiceResults]) -> Result<()> {
         let letters = results.iter().flat_map(|results| {
-            let of = |group: &Group| group.letters(JUDGED);
+            let of = |group: &Group| group.letters(MAX_JUDGED);
             results.groups.iter().flat_map(of).map(|letter| (results.service.clone(), letter))
         });
         let letters: Vec<_> = letters.collect();
@@ -233,7 +233,7 @@ impl Find {
         }
         for extent in extents.iter().filter(|extent| !extent.complete) {
             let place = extent.place;
-            let (text, within, place_name) = (quote(sought.text()), self.longer(), place.name());
+            let (text, within, place_name) = (quote(sought.text()), self.longer_limit(), place.name());
             let again = command!("find {text} --in {place_name} --within {within}");
             context.console.note(&match extent.enough {
                 true => format!("more than {ENOUGH} {} have it; only the newest are counted", place.rows()),
@@ -249,7 +249,7 @@ impl Find {
     }
 
     /// The time limit to suggest for another try.
-    fn longer(&self) -> String {
+    fn longer_limit(&self) -> String {
         humantime::format_duration(self.within.saturating_mul(12).max(Duration::from_secs(60)))
             .to_string()
             .replace(' ', "")

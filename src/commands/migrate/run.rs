@@ -53,12 +53,12 @@ impl Run {
             context.console.note("Schema whizbang_operator is up to date.");
             return Ok(ExitStatus::Ok);
         }
-        let possible = possible(context, planned.len() as u64, self.change.expect).await;
+        let preconditions = check_preconditions(context, planned.len() as u64, self.change.expect).await;
         let ready = planned.iter().filter(|item| item.result == ItemResult::Pending).count();
         if self.change.dry_run {
             let settled = Settled { operation_id: request.operation_id, outcomes: planned };
             report(context, &PREVIEW, Action::Migrate, &settled, &[], false)?;
-            let conclusion = match possible {
+            let conclusion = match preconditions {
                 Err(refusal) => {
                     format!(
                         "Dry run: nothing was changed. The real run would be refused: {}",
@@ -75,7 +75,7 @@ impl Run {
             context.console.note(&conclusion);
             return Ok(ExitStatus::Ok);
         }
-        possible?;
+        preconditions?;
         let count = (ready, planned.len());
         changes::agree(context, Action::Migrate, "whizbang_operator", self.change.yes, count, |console| {
             planned.iter().for_each(|item| console.note(&format!("{}: {}", item.named, item.message)));
@@ -87,7 +87,7 @@ impl Run {
 }
 
 /// Fails if `pending` differs from `--expect` (6), or if the connection goes through a pooler (78).
-async fn possible(context: &mut Context<'_>, pending: u64, expected: Option<u64>) -> Result<()> {
+async fn check_preconditions(context: &mut Context<'_>, pending: u64, expected: Option<u64>) -> Result<()> {
     if let Some(expected) = expected.filter(|&expected| expected != pending) {
         return Err(Error::conflict(format!(
             "{pending} migrations are pending, not the {expected} of --expect"

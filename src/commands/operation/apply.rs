@@ -84,11 +84,16 @@ impl Apply {
         if operation.parameters["reserve"] == true && operation.decision.is_some() {
             bulk::reserve(context, &request).await?;
         }
-        self.go_on(context, &request, pace).await
+        self.run_remaining(context, &request, pace).await
     }
 
     /// Rebuilds the verb from the record and runs the remaining items.
-    async fn go_on(&self, context: &mut Context<'_>, request: &Request, pace: Pace) -> Result<ExitStatus> {
+    async fn run_remaining(
+        &self,
+        context: &mut Context<'_>,
+        request: &Request,
+        pace: Pace,
+    ) -> Result<ExitStatus> {
         let (parameters, by) = (&request.parameters, bulk::by(request));
         // The notes on the dead letters name the current actor and reason.
         let author = Author::of(context, request.action, &self.change)?;

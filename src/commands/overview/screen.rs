@@ -46,7 +46,8 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
         (true, true) => ": nothing needs you",
         (true, false) => ": nothing is known to need you",
     };
-    screen.ends(&format!("{} on {database}{nothing}", service.service), &instances(service, layout));
+    screen
+        .left_and_right(&format!("{} on {database}{nothing}", service.service), &instances(service, layout));
     let style = |state: State| if state == State::Critical { URGENT } else { SOON };
     let now = now.into_iter().flat_map(|need| {
         let outage_line = outage(service).filter(|_| need.finding.name == "dead-letters");
@@ -54,7 +55,7 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
         [Line { style, text, command: Some(need.command) }].into_iter().chain(outage_line)
     });
     screen.section(URGENT, "ACT NOW", starved(service).into_iter().chain(now).collect());
-    screen.section(SOON, "NOT KNOWN", unseen(unknown(&service.findings)));
+    screen.section(SOON, "NOT KNOWN", without_result(unknown(&service.findings)));
     screen
 }
 
@@ -67,7 +68,7 @@ pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Lay
     let mut screen = top(service, database, layout);
     screen.section(CALM, "ACKNOWLEDGED", acknowledged(service, layout));
     screen.section(CALM, "CONTINUES BY ITSELF", by_itself(service, layout));
-    screen.section(CALM, "NOT IN THIS DATABASE", unseen(not_applicable(&service.findings)));
+    screen.section(CALM, "NOT IN THIS DATABASE", without_result(not_applicable(&service.findings)));
     screen.tables(service, layout);
     screen.deaths(service, layout);
     if !service.parts.is_empty() {
@@ -116,7 +117,7 @@ fn instances(service: &Vitals, layout: &Layout) -> String {
 }
 
 /// Lists the checks that have no result. Checks with the same message share a line.
-fn unseen<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Line> {
+fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Line> {
     let mut lines: Vec<(&Finding, Vec<&str>)> = Vec::new();
     for finding in findings {
         match lines.iter_mut().find(|(known, _)| known.message == finding.message) {
@@ -191,7 +192,7 @@ impl Screen {
     }
 
     /// Aligns two texts left and right on one line, or stacks them if they do not fit.
-    fn ends(&mut self, left: &str, right: &str) {
+    fn left_and_right(&mut self, left: &str, right: &str) {
         let room = self.width.min(WIDTH).checked_sub(left.width() + right.width()).filter(|room| *room > 1);
         match room {
             Some(room) => self.line(Style::new().bold(), &format!("{left}{}{right}", " ".repeat(room))),

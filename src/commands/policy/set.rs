@@ -27,7 +27,7 @@ const ANY: &str = "any";
 )]
 pub struct Set {
     /// What is done, such as `replay`; `any`: every change of messages; `look`: seeing what is in them
-    #[arg(value_name = "ACTION", value_parser = PossibleValuesParser::new(ruled()))]
+    #[arg(value_name = "ACTION", value_parser = PossibleValuesParser::new(actions_with_rules()))]
     action: String,
     /// A change of more items than this needs a second person, a look at more is recorded; 0: every one
     #[arg(long, value_name = "N", required_unless_present = "never", value_parser = clap::value_parser!(i64).range(0..))]
@@ -43,7 +43,7 @@ pub struct Set {
 }
 
 /// The actions that can have a rule.
-fn ruled() -> impl Iterator<Item = &'static str> {
+fn actions_with_rules() -> impl Iterator<Item = &'static str> {
     let ruled = Action::ALL.iter().filter(|action| action.can_be_planned() || **action == Action::Look);
     ruled.map(|action| action.name()).chain([ANY])
 }

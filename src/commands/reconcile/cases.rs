@@ -126,7 +126,7 @@ struct Sweep<'s> {
     definition: &'s Definition,
     ledger: Option<Ledger>,
     overdue: DescribedViolations,
-    booked: DescribedViolations,
+    differences: DescribedViolations,
     sagas: BTreeMap<String, Case>,
     found: Reconciliation,
 }
@@ -175,7 +175,7 @@ impl Sweep<'_> {
         let (name, expected, reported) = (found.difference.name(), found.expected, found.reported);
         let words = format!("{name}: reported {reported}, expected {expected}");
         let details = json!({"difference": name, "amount": reported, "expected": expected});
-        self.booked.push((about(saga_id, details), words));
+        self.differences.push((about(saga_id, details), words));
     }
 }
 
@@ -191,9 +191,9 @@ pub(super) async fn find(
     ledger: Option<Ledger>,
     limit: usize,
 ) -> Result<Reconciliation> {
-    let (overdue, booked, sagas, found) = Default::default();
+    let (overdue, differences, sagas, found) = Default::default();
     let compared = ledger.is_some();
-    let mut sweep = Sweep { definition, ledger, overdue, booked, sagas, found };
+    let mut sweep = Sweep { definition, ledger, overdue, differences, sagas, found };
     let given = context.clock_is_given.then(|| context.now());
     let read = context.store.read(async |tx| {
         let now = given.unwrap_or(tx.now());
@@ -208,22 +208,28 @@ pub(super) async fn find(
         })?;
         orphans.for_each(|(key, found)| sweep.note(&key, found));
     }
-    let Sweep { overdue, booked, mut sagas, mut found, .. } = sweep;
+    let Sweep { overdue, differences, mut sagas, mut found, .. } = sweep;
     let mut problems =
-        keep(context, (definition, service), (PAST_DEADLINE, definition.repair), overdue).await?;
+        record_findings(context, (definition, service), (PAST_DEADLINE, definition.repair), overdue).await?;
     if compared {
         problems.extend(
-            keep(context, (definition, service), ("ledger", Some(RepairPolicy::Human)), booked).await?,
+            record_findings(
+                context,
+                (definition, service),
+                ("ledger", Some(RepairPolicy::Human)),
+                differences,
+            )
+            .await?,
         );
     }
-    problems.extend(violated(context, definition, service, &mut found.unchecked).await?);
+    problems.extend(check_invariants(context, definition, service, &mut found.unchecked).await?);
     let mut cases: BTreeMap<String, Case> = BTreeMap::new();
     for (violation, problem) in problems {
         let id = violation.saga_id.unwrap_or(violation.key);
         let case = cases.entry(id).or_insert_with_key(|id| sagas.remove(id).unwrap_or_default());
         case.problems.push(problem);
     }
-    complete(context, definition, &mut cases).await?;
+    add_repairs_and_sagas(context, definition, &mut cases).await?;
     for (saga_id, case) in cases {
         let standing = case.saga.as_ref().map(|saga| definition.standing(saga));
         found.cases.push(Case { saga_id, standing, ..case });
@@ -235,7 +241,7 @@ pub(super) async fn find(
 }
 
 /// Records violations as findings, and returns those that nobody has settled.
-async fn keep(
+async fn record_findings(
     context: &mut Context<'_>,
     of: (&Definition, &str),
     (what, policy): (&str, Option<RepairPolicy>),
@@ -253,7 +259,7 @@ async fn keep(
 }
 
 /// Checks the configured invariants of this kind of saga.
-async fn violated(
+async fn check_invariants(
     context: &mut Context<'_>,
     definition: &Definition,
     service: &str,
@@ -275,7 +281,7 @@ async fn violated(
 }
 
 /// Adds the open repairs, and loads the sagas that only an invariant or a repair mentions.
-async fn complete(
+async fn add_repairs_and_sagas(
     context: &mut Context<'_>,
     definition: &Definition,
     cases: &mut BTreeMap<String, Case>,

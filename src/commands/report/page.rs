@@ -122,7 +122,7 @@ fn list<T>(class: &str, rows: &[T], empty: &str, row: impl Fn(&T) -> Html) -> Ht
     html!("<ol class='list {}'>{}</ol>", class, rows.iter().map(row).collect::<Html>())
 }
 
-fn cut(shown: usize, among: i64) -> Option<Html> {
+fn note_of_more(shown: usize, among: i64) -> Option<Html> {
     let more = among - shown as i64;
     (more > 0)
         .then(|| html!("<p class='small'>These have the most dead letters. Not shown: {} more.</p>", more))
@@ -212,7 +212,7 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
     html!(
         "<p class='about'>Dead letters by error signature. Ids, numbers and quoted values are taken out.</p>{}{}",
         list("errors", &errors.rows, "No dead letters were found in this time.", row),
-        cut(errors.rows.len(), errors.among),
+        note_of_more(errors.rows.len(), errors.among),
     )
 }
 
@@ -250,7 +250,11 @@ fn affected(title: &str, all: &Largest<Affected>) -> Html {
         )
     });
     let named = all.rows.iter().filter(|row| row.tenant.is_some() || row.customer.is_some()).count();
-    html!("{}{}", table([title, "Dead letters", "Not recovered"], rows.collect()), cut(named, all.among))
+    html!(
+        "{}{}",
+        table([title, "Dead letters", "Not recovered"], rows.collect()),
+        note_of_more(named, all.among)
+    )
 }
 
 fn table(headings: [&str; 3], rows: Html) -> Html {

@@ -80,7 +80,7 @@ impl RunbookArgs {
         if context.globals.connection.all_schemas || context.globals.connection.schemas.len() > 1 {
             return Err(Error::usage("a runbook is about one service").hint("give one `--schema`"));
         }
-        let book = self.completed(book, context)?;
+        let book = self.with_reason_and_ticket(book, context)?;
         let Some(_lock) = self.alone.lock(context, &[format!("runbook:{}", book.name)]).await? else {
             return Ok(ExitStatus::Ok);
         };
@@ -88,7 +88,7 @@ impl RunbookArgs {
     }
 
     /// Takes the reason and the ticket from the flags, the file or the environment, in that order.
-    fn completed(&self, mut book: Runbook, context: &Context<'_>) -> Result<Runbook> {
+    fn with_reason_and_ticket(&self, mut book: Runbook, context: &Context<'_>) -> Result<Runbook> {
         let settings = &context.settings;
         let of = |flag: &Option<String>, file: Option<String>, variable: Option<&String>| {
             flag.clone().or(file).or(variable.cloned())

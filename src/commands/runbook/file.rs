@@ -134,7 +134,7 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
         let line = line_of(cause.span().map_or(0, |span| span.start));
         let written = text.lines().nth(line - 1).unwrap_or_default();
         Error::config(format!("the runbook {shown} is wrong in line {line}: {}", cause.message()))
-            .hint(right_form(written))
+            .hint(suggest_fix(written))
     })?;
     let stem = || path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
     runbook(file, stem, &program).map_err(|all| {
@@ -149,7 +149,7 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
 }
 
 /// Suggests how to fix a line, using the format description of its key.
-fn right_form(line: &str) -> String {
+fn suggest_fix(line: &str) -> String {
     let key = line.split('=').next().unwrap_or_default().trim();
     if let Some(toml::Value::String(words)) =
         line.parse::<toml::Table>().ok().and_then(|mut table| table.remove("run"))
@@ -210,7 +210,7 @@ fn runbook(
                 condition.step
             ),
         }));
-        if let Err(what) = runnable(&run, program) {
+        if let Err(what) = check_command(&run, program) {
             wrong.push(Mistake { at: run_at, what: format!("step `{name}` {what}") });
         }
         steps.push(Step {
@@ -239,7 +239,7 @@ fn condition(file: ConditionFile) -> Condition {
 }
 
 /// Rejects an invalid command line, or one with flags that the runbook sets itself.
-fn runnable(run: &[String], program: &clap::Command) -> std::result::Result<(), String> {
+fn check_command(run: &[String], program: &clap::Command) -> std::result::Result<(), String> {
     if let Some(first) = run.first().filter(|first| FORBIDDEN_COMMANDS.contains(&first.as_str())) {
         return Err(format!("runs `{first}`, which no step can"));
     }
@@ -318,14 +318,14 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_line_is_answered_with_the_right_one() {
+    fn a_wrong_line_gets_a_suggested_fix() {
         for (line, right) in [
             ("run = \"replay --all\"", "run = [\"replay\", \"--all\"]"),
             ("allow = \"four\"", "allow = [4]"),
             ("[[steps]]", "[[step]]"),
             ("color = 1", "runbook --example"),
         ] {
-            assert!(right_form(line).contains(right), "{line}: {}", right_form(line));
+            assert!(suggest_fix(line).contains(right), "{line}: {}", suggest_fix(line));
         }
     }
 

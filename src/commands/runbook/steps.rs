@@ -135,8 +135,8 @@ impl Steps<'_> {
             }
         }
         let begun = Instant::now();
-        let looking = self.dry_run.then(|| without_memory(step));
-        match launcher.run(looking.as_ref().unwrap_or(step), &extra_flags).await {
+        let dry_step = self.dry_run.then(|| without_fail_if_new(step));
+        match launcher.run(dry_step.as_ref().unwrap_or(step), &extra_flags).await {
             Ok((ran, message)) => {
                 let exit = exit_of(step, &ran);
                 let result = if step.allows(&ran) { StepResult::Done } else { StepResult::Failed };
@@ -194,7 +194,7 @@ impl Steps<'_> {
 }
 
 /// Replaces `--fail-if-new` for a dry run, which must not remember its findings as already reported.
-fn without_memory(step: &Step) -> Step {
+fn without_fail_if_new(step: &Step) -> Step {
     let mut run = Vec::with_capacity(step.run.len());
     let mut words = step.run.iter();
     while let Some(word) = words.next() {

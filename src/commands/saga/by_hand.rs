@@ -66,7 +66,7 @@ impl ByHand {
         }
         let ids = [saga.saga_id.clone()];
         let environment = context.actor()?.environment;
-        let (service, known, invariant, takes_two) = context
+        let (service, known, invariant, needs_approval) = context
             .store
             .read(async |tx| {
                 tx.capabilities().require_repairs()?;
@@ -75,8 +75,8 @@ impl ByHand {
                 let found = findings::named(tx, std::slice::from_ref(&service), &[], &ids).await?;
                 let open = |one: &&Finding| one.is_open() && one.saga.as_ref() == Some(&definition.name);
                 let invariants = found.iter().filter(open).map(|one| one.invariant.clone());
-                let takes_two = approvals::needed(tx, repair.action(), environment.as_deref()).await?;
-                Ok((service, known, invariants.collect::<Vec<_>>(), takes_two))
+                let needs_approval = approvals::needed(tx, repair.action(), environment.as_deref()).await?;
+                Ok((service, known, invariants.collect::<Vec<_>>(), needs_approval))
             })
             .await?;
         let overdue = definition.judge(&saga, context.now()).is_some_and(|judgement| judgement.late());
@@ -91,12 +91,12 @@ impl ByHand {
         if self.change.dry_run {
             let settled = Settled { operation_id: Uuid::nil(), outcomes: vec![plan] };
             report::report(context, &report::PREVIEW, repair.action(), &settled, &[], true)?;
-            if takes_two {
+            if needs_approval {
                 context.console.note("The real run would wait for the approval of a second person.");
             }
             return Ok(repair::status(&settled.outcomes.iter().map(preview_result).collect::<Vec<_>>()));
         }
-        if takes_two {
+        if needs_approval {
             return self.propose(context, &task, &service, plan, &why).await;
         }
         let ready = usize::from(plan.result == ItemResult::Pending);

@@ -82,8 +82,8 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
     let (output, complaint) = (child.stdout.take(), child.stderr.take());
     // Read until both pipes close, because a background child may still write the answer.
     let (output, complaint, status) = tokio::join!(
-        beginning(output, LONGEST_OUTPUT),
-        beginning(complaint, LONGEST_COMPLAINT),
+        read_beginning(output, LONGEST_OUTPUT),
+        read_beginning(complaint, LONGEST_COMPLAINT),
         child.wait()
     );
     drop(group);
@@ -112,7 +112,7 @@ struct CapturedOutput {
 }
 
 /// Reads the first bytes and discards the rest, so that a full pipe never blocks the program.
-async fn beginning(pipe: Option<impl AsyncRead + Unpin>, most: u64) -> CapturedOutput {
+async fn read_beginning(pipe: Option<impl AsyncRead + Unpin>, most: u64) -> CapturedOutput {
     let mut beginning = CapturedOutput::default();
     if let Some(mut pipe) = pipe {
         // After a read error, partial output is better than none.

@@ -63,7 +63,7 @@ impl Report {
         let status = sources::each(context, &definitions, |definition, saga, now| {
             let figures = figures.entry(definition.name.clone()).or_default();
             let since = since.as_ref().map(|since| since.fix(now));
-            if !counts(&saga, definition.standing(&saga), since) {
+            if !is_counted(&saga, definition.standing(&saga), since) {
                 return;
             }
             if let Some(by) = self.by {
@@ -87,7 +87,7 @@ impl Report {
 /// Leaves out only sagas that are known to have ended before `since`.
 ///
 /// Unfinished sagas always count, because the oldest of them matter most.
-fn counts(saga: &Saga, standing: Standing, since: Option<Instant>) -> bool {
+fn is_counted(saga: &Saga, standing: Standing, since: Option<Instant>) -> bool {
     let ended_before = since.zip(saga.updated_at).is_some_and(|(since, ended_at)| ended_at < since);
     standing.terminal() != Some(true) || !ended_before
 }

@@ -65,7 +65,7 @@ pub async fn look(
     let mut pending = Pending::default();
     for entry in found.entries {
         match entry.what {
-            Some(Decoded::Read(EntryContent::Row(facts))) if goes_on(&facts.row) => {
+            Some(Decoded::Read(EntryContent::Row(facts))) if advances_saga(&facts.row) => {
                 if facts.row.leased(now) {
                     let why = format!("message {} is being worked on", entry.message_id);
                     return refused("leased", why);
@@ -87,7 +87,7 @@ pub async fn look(
 }
 
 /// Whether the row will advance the saga by itself, now or later.
-fn goes_on(row: &WorkRow) -> bool {
+fn advances_saga(row: &WorkRow) -> bool {
     row.table != WorkTable::Perspective && row.processed_at.is_none() && !row.parked() && !row.state_missing
 }
 

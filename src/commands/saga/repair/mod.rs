@@ -180,16 +180,16 @@ async fn attempt(
     context.store.progress().under_way(Some(Unfinished::Repair));
     let AttemptContext { key, request, planned } = this;
     let ids = [key.saga_id.clone()];
-    let (mut known, takes_two) = context
+    let (mut known, needs_approval) = context
         .store
         .read(async |tx| {
             let environment = request.actor.environment.as_deref();
-            let takes_two = approvals::needed(tx, request.action, environment).await?;
-            Ok((repairs::of_sagas(tx, &key.saga, Some(&ids)).await?, takes_two))
+            let needs_approval = approvals::needed(tx, request.action, environment).await?;
+            Ok((repairs::of_sagas(tx, &key.saga, Some(&ids)).await?, needs_approval))
         })
         .await?;
     // Check this first. Otherwise our schema would refuse to record an effect that has already happened.
-    if takes_two && planned.is_none() {
+    if needs_approval && planned.is_none() {
         let why = format!("the policy wants a second person for {}", request.action.name());
         return Ok(AttemptResult::refused(Refusal::new("awaiting-approval", why)));
     }
@@ -197,12 +197,12 @@ async fn attempt(
     // We got the lock, so the session that began an interrupted repair is gone. Take over the messages that it held.
     let mut cut_off = false;
     if let Some(at) = known.iter().position(RecordedRepair::is_cut_off) {
-        held = still_held(context, task, &known[at]).await?;
+        held = take_over_held(context, task, &known[at]).await?;
         if known[at].key == key.id() {
             cut_off = true;
         } else {
             let cut_off = (known.remove(at).key, State::Refused);
-            let_go(context, request, cut_off, CUT_OFF, std::mem::take(&mut held)).await?;
+            abandon(context, request, cut_off, CUT_OFF, std::mem::take(&mut held)).await?;
         }
     }
     let mut attempted = match task.before(&known, key.id()) {
@@ -219,7 +219,7 @@ async fn attempt(
             }
             let before = known.iter().find(|one| one.key == key.id());
             let left = before.map_or(State::Refused, RecordedRepair::left);
-            let_go(context, request, (key.id(), left), &refusal.why, held).await?;
+            abandon(context, request, (key.id(), left), &refusal.why, held).await?;
         }
         _ => attempted.held = held.operations(),
     }
@@ -231,7 +231,11 @@ const CUT_OFF: &str = "it was cut off before its effect";
 /// The held messages to take over from a repair that was interrupted before its effect.
 ///
 /// If the saga is no longer running they stay held, because they would do work that nobody expects any more.
-async fn still_held(context: &mut Context<'_>, task: &Task<'_>, cut_off: &RecordedRepair) -> Result<Held> {
+async fn take_over_held(
+    context: &mut Context<'_>,
+    task: &Task<'_>,
+    cut_off: &RecordedRepair,
+) -> Result<Held> {
     let held = hold::held_by(context, cut_off.operation_id).await?;
     let standing = task.definition.standing(task.saga);
     if standing == Standing::Running {
@@ -248,7 +252,7 @@ async fn still_held(context: &mut Context<'_>, task: &Task<'_>, cut_off: &Record
 }
 
 /// Abandons an attempt that had no effect: releases its messages, then resets the repair to the state `left`.
-async fn let_go(
+async fn abandon(
     context: &mut Context<'_>,
     request: &Request,
     (key, left): (Uuid, State),
@@ -272,7 +276,7 @@ async fn confirm(
         State::CompensationFailed | State::Failed => Effect::Failed(why()),
         _ => Effect::Unknown(why()),
     };
-    let attempted = look(context, task, &effect, begun.started_at, questions).await?;
+    let attempted = judge_effect(context, task, &effect, begun.started_at, questions).await?;
     Ok(AttemptResult { tried: Some(begun.operation_id), ..attempted })
 }
 
@@ -334,7 +338,7 @@ async fn make(
     }
     match effect::make(context, begin, call, request).await? {
         Ok(effect) => {
-            let after = look(context, task, &effect, started_at, questions).await?;
+            let after = judge_effect(context, task, &effect, started_at, questions).await?;
             Ok(AttemptResult { tried: attempted.tried, before: attempted.before, ..after })
         }
         Err(refusal) => Ok(AttemptResult { refusal: Some(refusal), ..attempted }),
@@ -365,7 +369,7 @@ async fn record_not_undone(
 }
 
 /// Judges a repair by the participants' answers and the saga's current state.
-async fn look(
+async fn judge_effect(
     context: &mut Context<'_>,
     task: &Task<'_>,
     effect: &Effect,
