@@ -1,6 +1,6 @@
-//! The flags that every command takes.
+//! The flags that every command takes, and the command that they stand around.
 
-use clap::Args;
+use clap::{ArgMatches, Args};
 
 use crate::settings::SettingsFlags;
 use crate::view::Format;
@@ -54,4 +54,14 @@ pub struct OutputFlags {
     /// Show absolute times in tables, in local time
     #[arg(long, global = true)]
     pub local: bool,
+}
+
+/// The name of the command that was given, such as `dlq list`, and its own arguments.
+pub fn innermost_command(mut matches: &ArgMatches) -> (String, &ArgMatches) {
+    let mut words = Vec::new();
+    while let Some((name, below)) = matches.subcommand() {
+        words.push(name);
+        matches = below;
+    }
+    (words.join(" "), matches)
 }

@@ -16,7 +16,7 @@ use crate::domain::printed::{command, is_change, named_page, program, started_as
 use crate::domain::tools::instant::Instant;
 use crate::domain::unquoted;
 use crate::error::{Error, ExitStatus, Result};
-use crate::globals::Globals;
+use crate::globals::{Globals, innermost_command};
 use crate::help;
 use crate::launch::{Clock, Launch};
 use crate::settings::{ASKS_FOR_COMPLETIONS, ConnectTarget, Env, Origin};
@@ -89,13 +89,7 @@ fn names_check(argv: &[OsString]) -> bool {
 /// The command's name, such as `dlq list`, even if its arguments are invalid.
 fn named(argv: &[OsString]) -> String {
     let matches = Cli::command().ignore_errors(true).try_get_matches_from(argv).unwrap_or_default();
-    let mut words = Vec::new();
-    let mut below = matches.subcommand();
-    while let Some((name, matches)) = below {
-        words.push(name);
-        below = matches.subcommand();
-    }
-    words.join(" ")
+    innermost_command(&matches).0
 }
 
 fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: Clock) -> Result<ExitStatus> {

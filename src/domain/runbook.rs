@@ -29,6 +29,7 @@ pub struct Step {
     pub name: String,
     /// The words of the command, without the program's name.
     pub run: Vec<String>,
+    pub access: StepAccess,
     /// The step runs only if all of these hold.
     pub when: Vec<Condition>,
     /// Exit codes besides 0 that count as success.
@@ -38,6 +39,17 @@ pub struct Step {
     pub timeout: Option<Duration>,
     /// Whether the command reports in JSON. Other output is not parsed.
     pub reports: bool,
+}
+
+/// What a step's command may write, as the parser of the command line understands it.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct StepAccess {
+    /// Whether it makes a change, which the runbook's record then covers.
+    pub changes: bool,
+    /// Whether it writes unless it is given `--dry-run`.
+    pub lacks_dry_run: bool,
+    /// Whether it asks for approval unless it is given `--yes`.
+    pub lacks_yes: bool,
 }
 
 impl Step {
@@ -252,6 +264,7 @@ mod tests {
         Step {
             name: "a".to_owned(),
             run: run.iter().map(|word| (*word).to_owned()).collect(),
+            access: StepAccess::default(),
             when: Vec::new(),
             allow: allow.iter().copied().collect(),
             allow_skipped: false,

@@ -120,6 +120,32 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     whole.expect_status(0);
 }
 
+#[tokio::test]
+async fn a_dry_run_changes_nothing_however_a_step_is_written() {
+    let db = TestDatabase::new(Era::D).await;
+    let letter = db.insert(DeadLetter::outbox().reason(8)).await;
+    let before = db.checksum_wh_tables().await;
+    let books = [
+        r#"["-q", "replay", "--all", "--allow-lossy", "--yes"]"#,
+        r#"["dlq", "--wide", "hold", "--all", "--yes"]"#,
+        &format!(r#"["dlq", "note", "--yes", "{letter}", "--", "--dry-run"]"#),
+        r#"["check", "--ack", "dead-letters", "--until", "+2h"]"#,
+    ]
+    .map(|run| Book::new(&format!("reason = 'outage'\n[[step]]\nname = 'only'\nrun = {run}")));
+    let recorded = "SELECT count(*) FROM whizbang_operator.operations";
+    for book in &books {
+        book.run(&db, &["--dry-run"]).expect_status(0);
+        assert_eq!((db.checksum_wh_tables().await, db.scalar::<i64>(recorded).await), (before.clone(), 0));
+    }
+    // Each of them does write in a real run.
+    for book in books.iter().rev() {
+        let before: i64 = db.scalar(recorded).await;
+        book.run(&db, &[]).expect_status(0);
+        assert!(db.scalar::<i64>(recorded).await > before);
+        db.execute("UPDATE wh_dead_letters SET recovery_status = 0, operator_disposition = 0").await;
+    }
+}
+
 async fn a_dry_run_goes_through_all_of_it_and_changes_nothing(db: TestDatabase) {
     letters(&db).await;
     let report = Book::new(HOLD).run(&db, &["--dry-run"]).expect_status(0).json();

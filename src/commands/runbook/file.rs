@@ -8,11 +8,11 @@ use clap::FromArgMatches;
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 
-use crate::domain::printed::command;
-use crate::domain::runbook::{Comparison, Condition, Runbook, Step};
+use crate::domain::printed::{command, is_change};
+use crate::domain::runbook::{Comparison, Condition, Runbook, Step, StepAccess};
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
-use crate::globals::Globals;
+use crate::globals::{Globals, innermost_command};
 use crate::view::Format;
 
 /// The format description that `--help` shows, one key per line.
@@ -210,10 +210,12 @@ fn runbook(
                 condition.step
             ),
         }));
-        if let Err(what) = check_command(&run, program) {
+        let access = parse_command(&run, program).unwrap_or_else(|what| {
             wrong.push(Mistake { at: run_at, what: format!("step `{name}` {what}") });
-        }
+            StepAccess::default()
+        });
         steps.push(Step {
+            access,
             when: step.when.0.into_iter().map(condition).collect(),
             allow: step.allow.0.into_iter().collect(),
             allow_skipped: step.allow_skipped,
@@ -239,10 +241,9 @@ fn condition(file: ConditionFile) -> Condition {
 }
 
 /// Rejects an invalid command line, or one with flags that the runbook sets itself.
-fn check_command(run: &[String], program: &clap::Command) -> std::result::Result<(), String> {
-    if let Some(first) = run.first().filter(|first| FORBIDDEN_COMMANDS.contains(&first.as_str())) {
-        return Err(format!("runs `{first}`, which no step can"));
-    }
+///
+/// Only the parser can say which command the words name, because flags may stand before and between them.
+fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result<StepAccess, String> {
     match run {
         [name, rest @ ..] if name == "whizbang" => {
             let words = rest.iter().map(String::as_str);
@@ -261,8 +262,12 @@ fn check_command(run: &[String], program: &clap::Command) -> std::result::Result
         let tip = tip.map(|tip| format!(" ({tip})")).unwrap_or_default();
         format!("is no command line: {}{tip}", line.strip_prefix("error: ").unwrap_or(line))
     })?;
-    if matches.subcommand_name().is_none() {
-        return Err("is no command line: it names no command".to_owned());
+    match matches.subcommand_name() {
+        None => return Err("is no command line: it names no command".to_owned()),
+        Some(name) if FORBIDDEN_COMMANDS.contains(&name) => {
+            return Err(format!("runs `{name}`, which no step can"));
+        }
+        Some(_) => {}
     }
     let globals = Globals::from_arg_matches(&matches).map_err(|error| error.to_string())?;
     let connection = &globals.connection;
@@ -284,7 +289,15 @@ fn check_command(run: &[String], program: &clap::Command) -> std::result::Result
     if globals.output.format != Format::Table {
         return Err("chooses a format: a runbook reads JSON, or with `output = \"text\"` what the command prints by itself".to_owned());
     }
-    Ok(())
+    let (path, arguments) = innermost_command(&matches);
+    let is_set = |flag| matches!(arguments.try_get_one::<bool>(flag), Ok(Some(true)));
+    let changes = is_change(&path);
+    let acknowledges = arguments.try_contains_id("ack").unwrap_or(false);
+    Ok(StepAccess {
+        changes,
+        lacks_dry_run: (changes || acknowledges) && !is_set("dry_run"),
+        lacks_yes: changes && !is_set("yes"),
+    })
 }
 
 #[cfg(test)]
@@ -348,6 +361,7 @@ mod tests {
             ("[[step]]\nname = \"a\"\nrun = [\"whizbang\", \"find\"]\n".to_owned(), "run = [\"find\"]"),
             ("[[step]]\nname = \"a\"\nrun = [\"overview\", \"--help\"]\n".to_owned(), "no command line"),
             ("[[step]]\nname = \"a\"\nrun = [\"runbook\", \"x\"]\n".to_owned(), "which no step can"),
+            ("[[step]]\nname = \"a\"\nrun = [\"-q\", \"runbook\", \"x\"]\n".to_owned(), "which no step can"),
             (
                 "[[step]]\nname = \"a\"\nrun = [\"overview\", \"--profile\", \"p\"]\n".to_owned(),
                 "give that to the runbook",

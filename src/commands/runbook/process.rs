@@ -43,14 +43,17 @@ impl Launcher {
     /// Runs a step with extra flags until it ends or times out. Returns its result and any output that is not a report.
     pub async fn run(&self, step: &Step, extra_flags: &[&str]) -> Result<(StepOutput, Option<String>)> {
         let mut command = Command::new(&self.program);
-        command.arg0(program()).args(&step.run).args(extra_flags).args(&self.flags);
+        // After `--`, our flags would be taken for values.
+        let end_of_flags = step.run.iter().position(|word| word == "--").unwrap_or(step.run.len());
+        let (words, values) = step.run.split_at(end_of_flags);
+        command.arg0(program()).args(words).args(extra_flags).args(&self.flags);
         if step.reports {
             command.args(["-o", "json"]);
         }
         if let Some(timeout) = step.timeout {
             command.arg("--timeout").arg(humantime::format_duration(timeout).to_string().replace(' ', ""));
         }
-        command.env_clear().envs(self.environment.iter().map(|(name, value)| (name, value)));
+        command.args(values).env_clear().envs(self.environment.iter().map(|(name, value)| (name, value)));
         // Standard input is not passed on, because it is unclear which step should get it.
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         let cannot = |cause: std::io::Error| {

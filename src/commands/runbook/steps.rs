@@ -11,7 +11,6 @@ use super::process::Launcher;
 use super::report::{KIND, Line};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
-use crate::domain::printed::is_change;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{Runbook, Step, StepOutput, StepResult, exit_of, worst};
 use crate::error::{Error, ExitStatus, Result};
@@ -32,7 +31,7 @@ pub struct Steps<'b> {
 
 impl Steps<'_> {
     pub async fn run(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let changes = self.book.steps.iter().any(changes);
+        let changes = self.book.steps.iter().any(|step| step.access.changes);
         let request = match changes && !self.dry_run {
             true => Some(self.request(context)?),
             false => None,
@@ -107,7 +106,7 @@ impl Steps<'_> {
         let mut as_if = None;
         for condition in &step.when {
             let effective = match self.dry_run
-                && self.book.steps.iter().any(|one| one.name == condition.step && changes(one))
+                && self.book.steps.iter().any(|one| one.name == condition.step && one.access.changes)
             {
                 true => condition.of_preview(),
                 false => condition.clone(),
@@ -128,12 +127,8 @@ impl Steps<'_> {
         }
         context.console.note(&format!("step {number}/{}: {}", self.book.steps.len(), step.name));
         let mut extra_flags = Vec::new();
-        let given = |flag: &str| step.run.iter().any(|word| word == flag);
-        for (flag, wanted) in [("--dry-run", self.dry_run), ("--yes", self.yes)] {
-            if wanted && changes(step) && !given(flag) {
-                extra_flags.push(flag);
-            }
-        }
+        extra_flags.extend((self.dry_run && step.access.lacks_dry_run).then_some("--dry-run"));
+        extra_flags.extend((self.yes && step.access.lacks_yes).then_some("--yes"));
         let begun = Instant::now();
         let dry_step = self.dry_run.then(|| without_fail_if_new(step));
         match launcher.run(dry_step.as_ref().unwrap_or(step), &extra_flags).await {
@@ -205,10 +200,6 @@ fn without_fail_if_new(step: &Step) -> Step {
         run.push(if remembers { "--fail-if-found".to_owned() } else { word.clone() });
     }
     Step { run, ..step.clone() }
-}
-
-fn changes(step: &Step) -> bool {
-    is_change(&step.run.join(" "))
 }
 
 fn line(step: &Step, result: StepResult, ran: Option<StepOutput>, message: Option<String>) -> Line {
