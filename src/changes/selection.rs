@@ -33,11 +33,11 @@ pub trait Filter: Args {
     fn recorded_tables(&self) -> Value;
 
     /// The whole filter for the record, with `--where` conditions redacted.
-    fn recorded(&self) -> Map<String, Value> {
+    fn recorded(&self, settings: &Settings) -> Map<String, Value> {
         let mut recorded = self.given();
         if let Some(Value::Array(conditions)) = recorded.get_mut("where") {
             let texts: Vec<String> = conditions.iter().filter_map(Value::as_str).map(str::to_owned).collect();
-            *conditions = redact_argv(&texts).into_iter().map(Value::from).collect();
+            *conditions = redact_argv(&texts, &settings.redactor()).into_iter().map(Value::from).collect();
         }
         if !self.tables().is_empty() {
             recorded.insert("table".to_owned(), self.recorded_tables());
@@ -150,7 +150,7 @@ impl<F: Filter> Selection<F> {
             ));
         }
         if ids.is_empty() {
-            let selection = json!({"filter": filter.recorded(), "all": all});
+            let selection = json!({"filter": filter.recorded(&context.settings), "all": all});
             let members = verb.members(filter.members(&context.settings)?);
             return changes::run(context, verb, &Chosen::new(members, selection), change, &bulk).await;
         }

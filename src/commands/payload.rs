@@ -6,7 +6,7 @@ use serde_json::value::RawValue;
 
 use super::looks::LookFlags;
 use crate::context::Context;
-use crate::domain::redact::{DEFAULT_KEYS, Redactor};
+use crate::domain::redact::Redactor;
 use crate::error::Result;
 use crate::settings::Settings;
 use crate::view::Cell;
@@ -43,8 +43,8 @@ impl PayloadFlags {
 ///
 /// Fails if the configuration file cannot be read, because the keys to hide are then unknown.
 pub fn redactor(settings: &Settings) -> Result<Redactor> {
-    let more = &settings.redact_keys.known("which keys to redact")?.value;
-    Ok(Redactor::new(DEFAULT_KEYS.into_iter().chain(more.iter().map(String::as_str))))
+    settings.redact_keys.known("which keys to redact")?;
+    Ok(settings.redactor())
 }
 
 impl Payload {
@@ -56,7 +56,7 @@ impl Payload {
     /// For rows of the record, which have no bodies unless `--raw` is given. If the configuration cannot be read, they
     /// are still shown, redacted by the built-in keys.
     pub fn for_record(settings: &Settings, raw: bool) -> Self {
-        Self { raw, redactor: redactor(settings).unwrap_or_default() }
+        Self { raw, redactor: settings.redactor() }
     }
 
     /// A copy of the document, redacted unless `--raw` was given.

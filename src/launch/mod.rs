@@ -44,13 +44,14 @@ impl Launch {
         let store = Store::new(settings.target.clone(), limits(&settings), settings.schemas.value.clone());
         let (limits, progress) = (store.limits(), store.progress());
         let (work_limit, disconnect_limit) = self.time_limits(&settings);
+        let argv = redact_argv(&self.argv, &settings.redactor());
         let mut context = Context {
             console,
             settings,
             store,
             globals: self.globals,
             env: self.env,
-            argv: redact_argv(&self.argv),
+            argv,
             clock_is_given: self.clock.given,
             made: None,
             previewed: None,

@@ -83,6 +83,16 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
 }
 
 #[tokio::test]
+async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
+    let db = TestDatabase::new(Era::C).await;
+    db.insert(DeadLetter::outbox().metadata(json!({"iban": "DE89370400"}))).await;
+    let hold = ["dlq", "hold", "--where", "iban=DE89370400", "--reason", "disputed", "--yes"];
+    Whizbang::new(&db).config("[redact]\nkeys = ['iban']").args(hold).run().expect_status(0);
+    let recorded: String = db.scalar("SELECT o::text FROM whizbang_operator.operations AS o").await;
+    assert!(recorded.contains("iban=[redacted]") && !recorded.contains("DE89"), "{recorded}");
+}
+
+#[tokio::test]
 async fn an_export_is_recorded_by_its_filter_and_its_number() {
     let db = TestDatabase::new(Era::C).await;
     dead_letter(&db).await;

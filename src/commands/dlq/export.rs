@@ -57,7 +57,9 @@ impl Export {
             }
         };
         let (only, unknown, selection) = match self.ids {
-            ids if ids.is_empty() => (None, Vec::new(), json!({"filter": self.filter.recorded()})),
+            ids if ids.is_empty() => {
+                (None, Vec::new(), json!({"filter": self.filter.recorded(&context.settings)}))
+            }
             ids => {
                 let found = find(context, &IdArgs { ids }).await?;
                 (Some(found.letters), found.unknown, json!({"ids": found.known}))

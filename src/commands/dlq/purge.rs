@@ -39,7 +39,7 @@ impl Purge {
                 "give `--older-than 90d`: they died, and were recovered if they were, longer ago than that",
             ));
         }
-        let selection = json!({"filter": self.filter.recorded(), "finished": true});
+        let selection = json!({"filter": self.filter.recorded(&context.settings), "finished": true});
         let members = Members::Finished(Box::new(self.filter.filter(&context.settings)?));
         let verb = Purging { keep: self.keep.as_secs(), guard: self.guard };
         changes::run(context, &verb, &Chosen::new(members, selection), &self.change, &self.bulk).await

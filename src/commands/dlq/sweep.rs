@@ -46,7 +46,7 @@ impl Sweep {
             )));
         }
         let author = Author::of(context, Action::Sweep, &self.change)?;
-        let selection = json!({"filter": self.filter.recorded(), "sweep": generation});
+        let selection = json!({"filter": self.filter.recorded(&context.settings), "sweep": generation});
         let members = Members::Swept(Box::new(self.filter.filter(&context.settings)?), generation.clone());
         context.console.warn(&format!(
             "the service puts recovered messages at the end of their streams; before October 2026 it also loses scope, event \

@@ -11,6 +11,7 @@ use super::steps::Steps;
 use crate::commands::running_alone::AloneFlags;
 use crate::context::Context;
 use crate::domain::printed::quote;
+use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
 use crate::domain::tools::text::contains_control;
@@ -63,7 +64,8 @@ impl RunbookArgs {
         let book = file::read(self.file(), program)?;
         console.note(&format!("runbook {} is right: {} steps", book.name, book.steps.len()));
         for (number, step) in (1..).zip(&book.steps) {
-            let words: Vec<String> = redact_argv(&step.run).iter().map(|word| quote(word)).collect();
+            let words: Vec<String> =
+                redact_argv(&step.run, &Redactor::default()).iter().map(|word| quote(word)).collect();
             console.note(&format!("  {number}. {}: whizbang {}", step.name, words.join(" ")));
         }
         console.note("`--dry-run` instead of `--check` shows what it would change now");
@@ -84,7 +86,8 @@ impl RunbookArgs {
         let Some(_lock) = self.alone.lock(context, &[format!("runbook:{}", book.name)]).await? else {
             return Ok(ExitStatus::Ok);
         };
-        Steps { book: &book, dry_run: self.dry_run, yes: self.yes || book.yes }.run(context).await
+        let redactor = context.settings.redactor();
+        Steps { book: &book, dry_run: self.dry_run, yes: self.yes || book.yes, redactor }.run(context).await
     }
 
     /// Takes the reason and the ticket from the flags, the file or the environment, in that order.

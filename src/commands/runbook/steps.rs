@@ -11,6 +11,7 @@ use super::process::Launcher;
 use super::report::{KIND, Line};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
+use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{Runbook, Step, StepOutput, StepResult, exit_of, worst};
 use crate::error::{Error, ExitStatus, Result};
@@ -27,6 +28,7 @@ pub struct Steps<'b> {
     pub dry_run: bool,
     /// Whether its changes are made without asking.
     pub yes: bool,
+    pub redactor: Redactor,
 }
 
 impl Steps<'_> {
@@ -45,7 +47,7 @@ impl Steps<'_> {
         for (number, step) in (1..).zip(&self.book.steps) {
             let failed = lines.iter().any(|line| line.result == StepResult::Failed);
             let (line, exit) = match failed {
-                true => (line(step, StepResult::NotRun, None, None), ExitStatus::Ok),
+                true => (self.line(step, StepResult::NotRun, None, None), ExitStatus::Ok),
                 false => self.step(context, &launcher, step, number, &lines).await,
             };
             exits.push(exit);
@@ -77,7 +79,7 @@ impl Steps<'_> {
             .book
             .steps
             .iter()
-            .map(|step| json!({"step": step.name, "run": redact_argv(&step.run)}))
+            .map(|step| json!({"step": step.name, "run": redact_argv(&step.run, &self.redactor)}))
             .collect();
         Ok(Request {
             operation_id: Uuid::now_v7(),
@@ -118,10 +120,10 @@ impl Steps<'_> {
                 Ok(true) => {}
                 Ok(false) => {
                     let why = format!("its condition on `{}` does not hold", condition.step);
-                    return (line(step, StepResult::Skipped, None, Some(why)), ExitStatus::Ok);
+                    return (self.line(step, StepResult::Skipped, None, Some(why)), ExitStatus::Ok);
                 }
                 Err(unknown) => {
-                    return (line(step, StepResult::Failed, None, Some(unknown)), ExitStatus::Failed);
+                    return (self.line(step, StepResult::Failed, None, Some(unknown)), ExitStatus::Failed);
                 }
             }
         }
@@ -141,11 +143,25 @@ impl Steps<'_> {
                     () if failed && ran.exit == ExitStatus::Found as u8 => Some(FOUND.to_owned()),
                     () => message.or(as_if),
                 };
-                let line = Line { took: Some(begun.elapsed()), ..line(step, result, Some(ran), message) };
+                let line =
+                    Line { took: Some(begun.elapsed()), ..self.line(step, result, Some(ran), message) };
                 (line, exit)
             }
-            Err(error) => (line(step, StepResult::Failed, None, Some(error.to_string())), error.status()),
+            Err(error) => {
+                (self.line(step, StepResult::Failed, None, Some(error.to_string())), error.status())
+            }
         }
+    }
+
+    fn line(
+        &self,
+        step: &Step,
+        result: StepResult,
+        ran: Option<StepOutput>,
+        message: Option<String>,
+    ) -> Line {
+        let command = redact_argv(&step.run, &self.redactor).join(" ");
+        Line { name: step.name.clone(), result, command, ran, took: None, message }
     }
 
     fn report(
@@ -200,11 +216,6 @@ fn without_fail_if_new(step: &Step) -> Step {
         run.push(if remembers { "--fail-if-found".to_owned() } else { word.clone() });
     }
     Step { run, ..step.clone() }
-}
-
-fn line(step: &Step, result: StepResult, ran: Option<StepOutput>, message: Option<String>) -> Line {
-    let command = redact_argv(&step.run).join(" ");
-    Line { name: step.name.clone(), result, command, ran, took: None, message }
 }
 
 fn outcome(line: &Line) -> Outcome {

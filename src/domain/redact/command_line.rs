@@ -14,24 +14,23 @@ const SHORT_FOR_PASSWORD: [&str; 2] = ["pwd", "psw"];
 ///
 /// Redacts passwords in URLs, values of sensitive options (`--x-token VALUE`, `--x-token=VALUE`), and assignments to
 /// sensitive names (`PGPASSWORD=..`, or `customer.email=..` in `--where`).
-pub fn redact_argv(argv: &[String]) -> Vec<String> {
-    let redactor = Redactor::default();
+pub fn redact_argv(argv: &[String], redactor: &Redactor) -> Vec<String> {
     let mut result = Vec::with_capacity(argv.len());
     let mut value_of: Option<&str> = None;
     for argument in argv {
         if let Some(option) = value_of.take() {
-            result.push(option_value(&redactor, option, argument));
+            result.push(option_value(redactor, option, argument));
             continue;
         }
         let Some((name, value)) = argument.split_once('=') else {
-            if takes_secret(&redactor, argument) {
+            if takes_secret(redactor, argument) {
                 value_of = Some(argument);
             }
             result.push(redact_words(argument));
             continue;
         };
-        if takes_secret(&redactor, name) {
-            result.push(format!("{name}={}", option_value(&redactor, name, value)));
+        if takes_secret(redactor, name) {
+            result.push(format!("{name}={}", option_value(redactor, name, value)));
         } else if !name.contains("://") && redactor.is_sensitive(name) {
             result.push(format!("{name}={REDACTED}"));
         } else if let Some(inner) =
@@ -187,7 +186,7 @@ mod tests {
                 &["--failure-reason=throttled", "--expect", "3"],
             ),
         ] {
-            assert_eq!(redact_argv(&argv(given)), argv(expected));
+            assert_eq!(redact_argv(&argv(given), &Redactor::default()), argv(expected));
         }
     }
 
@@ -200,7 +199,7 @@ mod tests {
 
         #[test]
         fn any_arguments_are_taken(argv in prop::collection::vec(any::<String>(), 0..5)) {
-            prop_assert_eq!(redact_argv(&argv).len(), argv.len());
+            prop_assert_eq!(redact_argv(&argv, &Redactor::default()).len(), argv.len());
         }
     }
 }
