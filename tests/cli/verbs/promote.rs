@@ -22,6 +22,7 @@ on_every_era_and_e!(
     let_service_recover_leaves_it_due_and_says_what_follows,
     the_last_real_error_is_kept_exactly_once,
     the_error_is_kept_however_the_service_function_treats_it,
+    an_id_in_two_tables_keeps_the_error_of_each,
     the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
     the_generation_is_that_of_the_newest_dead_letter,
     without_a_generation_one_must_be_given,
@@ -51,6 +52,15 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     assert!(item(&output)["warnings"].to_string().contains("it runs out of order"), "{}", output.stdout);
     assert_eq!(worker.claim(WorkTable::Outbox).await, [follower]);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
+}
+
+async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
+    let id = db.insert(Row::outbox().failed("not sent")).await;
+    db.insert(Row::inbox().id(id).failed("not handled")).await;
+    change(&db, 0, &["promote", "--all", "--generation", "g"]);
+    let errors: Vec<String> =
+        db.scalar("SELECT array_agg(error_text ORDER BY source_table) FROM wh_dead_letters").await;
+    assert_eq!(errors, ["not handled", "not sent"]);
 }
 
 async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {

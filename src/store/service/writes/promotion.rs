@@ -15,6 +15,13 @@ use crate::store::postgres::read::{ReadTx, Statement, statement};
 use crate::store::service::filters::on_inbox;
 use crate::store::service::instances;
 
+/// Builds a statement on the new dead letters and the rows that they were made of.
+macro_rules! on_promoted {
+    ($file:literal) => {
+        concat!(sql!("service/writes/promote/promoted.sql"), sql!($file))
+    };
+}
+
 /// The rows to move from one table, as parallel lists.
 #[derive(Clone, Debug, Default)]
 pub struct Move {
@@ -151,15 +158,17 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
 /// Ensures that each new dead letter has its row's error exactly once, whatever the service's function stored.
 pub async fn mend_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
-    let find = statement(sql!("service/writes/promote/other_texts.sql")).bind(operation);
+    let find = statement(on_promoted!("service/writes/promote/other_texts.sql")).bind(operation);
     let ids: Vec<Uuid> = tx.ids("compare the errors", find.bind(dead_letter_ids.to_vec())).await?;
     if ids.is_empty() {
         return Ok(());
     }
-    Images::of(sql!("service/writes/promote/mended_texts.sql"), |give| give.bind(operation).bind(ids.clone()))
-        .update(tx, "keep the errors of the rows", "wh_dead_letters", &ERROR)
-        .await
-        .map(drop)
+    Images::of(on_promoted!("service/writes/promote/mended_texts.sql"), |give| {
+        give.bind(operation).bind(ids.clone())
+    })
+    .update(tx, "keep the errors of the rows", "wh_dead_letters", &ERROR)
+    .await
+    .map(drop)
 }
 
 /// The columns that describe a dead letter's error.
@@ -168,7 +177,7 @@ const ERROR: [&str; 3] = ["error_text", "error_fingerprint", "error_fingerprint_
 /// Fails (1) unless the rows became these dead letters as planned and the service settled the older ones, from which it
 /// would otherwise recover the messages.
 pub async fn check(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
-    let look = statement(sql!("service/writes/promote/came_out.sql"))
+    let look = statement(on_promoted!("service/writes/promote/came_out.sql"))
         .bind(tx.operation_id())
         .bind(letters.to_vec())
         .bind(tx.capabilities().recovery().follows_message);
