@@ -129,6 +129,10 @@ async fn a_missing_privilege_stops_neither_the_other_checks_nor_the_list_of_verb
         lacks("read") && lacks("park") && lacks("promote") && lacks("replay") && !lacks("audit"),
         "{findings:#?}"
     );
+    let mut texts = findings.iter().filter_map(|finding| finding["finding"].as_str());
+    let lacking: Vec<&str> =
+        texts.find_map(|text| text.strip_prefix("read lacks ")).unwrap().split(", ").collect();
+    assert!(lacking.is_sorted_by(|one, next| one < next), "named twice: {lacking:?}");
 }
 
 async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {

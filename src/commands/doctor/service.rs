@@ -158,7 +158,7 @@ fn verbs(needed: &[Privilege]) -> Vec<Finding> {
         findings.push(Finding::ok("privileges", format!("allowed: {}", allowed.join(", "))));
     }
     for (verb, lacks) in lacking.iter().filter(|(verb, _)| !allowed.contains(verb)) {
-        let shown: Vec<&str> = lacks.iter().chain(&reading).map(String::as_str).take(3).collect();
+        let shown: Vec<&str> = lacks.union(&reading).map(String::as_str).take(3).collect();
         let more = lacks.union(&reading).count().saturating_sub(shown.len());
         let more = if more > 0 { format!(" and {more} more") } else { String::new() };
         let (status, approver) = match *verb {
