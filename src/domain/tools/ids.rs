@@ -1,9 +1,5 @@
-//! Parses UUIDs as people write them, reads the time in a UUIDv7, and defines a type for each kind of id.
+//! Parses UUIDs as people write them, and reads the time in a UUIDv7.
 
-use std::fmt;
-use std::str::FromStr;
-
-use serde::{Serialize, Serializer};
 use uuid::{Uuid, Variant};
 
 use super::text::{escape_terminal, truncate_width};
@@ -49,69 +45,6 @@ pub fn uuid_v7_millis(id: Uuid) -> Option<i64> {
     i64::try_from(id.as_u128() >> 80).ok()
 }
 
-macro_rules! id {
-    ($(#[$doc:meta] $name:ident,)*) => {$(
-        #[$doc]
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub struct $name(Uuid);
-
-        impl $name {
-            pub const fn uuid(self) -> Uuid {
-                self.0
-            }
-
-            pub const fn is_nil(self) -> bool {
-                self.0.is_nil()
-            }
-        }
-
-        impl From<Uuid> for $name {
-            fn from(id: Uuid) -> Self {
-                Self(id)
-            }
-        }
-
-        impl From<$name> for Uuid {
-            fn from(id: $name) -> Self {
-                id.0
-            }
-        }
-
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.pad(self.0.hyphenated().encode_lower(&mut Uuid::encode_buffer()))
-            }
-        }
-
-        impl FromStr for $name {
-            type Err = MalformedId;
-
-            fn from_str(word: &str) -> Result<Self, Self::Err> {
-                parse_uuid(word).map(Self)
-            }
-        }
-
-        impl Serialize for $name {
-            fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-                serializer.collect_str(self)
-            }
-        }
-    )*};
-}
-
-id! {
-    /// Key of a work row: message_id, or event_work_id of a projection item.
-    MessageId,
-    /// Key of a row of wh_dead_letters.
-    DeadLetterId,
-    /// A stream. Old producers wrote an all-zero id by mistake, see [`StreamId::is_nil`].
-    StreamId,
-    /// One audited change of this program.
-    OperationId,
-    /// A running instance of the service.
-    InstanceId,
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -121,7 +54,7 @@ mod tests {
 
     #[test]
     fn every_usual_spelling_is_read() {
-        let id: MessageId = ID.parse().unwrap();
+        let id = Uuid::parse_str(ID).unwrap();
         for text in [
             "01980C7E-3F5A-7C11-8A2B-0123456789AB",
             "01980c7e3f5a7c118a2b0123456789ab",
@@ -130,18 +63,16 @@ mod tests {
             "URN:UUID:01980c7e-3f5a-7c11-8a2b-0123456789ab",
             "  01980c7e-3f5a-7c11-8a2b-0123456789ab\r",
         ] {
-            assert_eq!(text.parse(), Ok(id), "{text}");
+            assert_eq!(parse_uuid(text), Ok(id), "{text}");
         }
-        assert_eq!(id.to_string(), ID);
-        assert_eq!(serde_json::to_string(&id).unwrap(), format!("\"{ID}\""));
     }
 
     #[test]
     fn other_words_are_refused_and_shown_escaped() {
         for text in ["", "x", "01980c7e-3f5a-7c11-8a2b-0123456789a", "{{01980c7e3f5a7c118a2b0123456789ab}}"] {
-            assert!(text.parse::<StreamId>().is_err(), "{text}");
+            assert!(parse_uuid(text).is_err(), "{text}");
         }
-        let error = "\u{1b}[2J\0".parse::<StreamId>().unwrap_err();
+        let error = parse_uuid("\u{1b}[2J\0").unwrap_err();
         assert_eq!(error.to_string(), "not an id: `\\u{1b}[2J\\0`");
     }
 
@@ -153,23 +84,17 @@ mod tests {
         assert_eq!(uuid_v7_millis(Uuid::parse_str("01980c7e-3f5a-4c11-8a2b-0123456789ab").unwrap()), None);
     }
 
-    #[test]
-    fn the_all_zero_id_is_known() {
-        assert!(StreamId::from(Uuid::nil()).is_nil());
-        assert!(!ID.parse::<StreamId>().unwrap().is_nil());
-    }
-
     proptest! {
         #[test]
         fn any_word_is_read_or_refused(word in any::<String>()) {
-            let _ = word.parse::<MessageId>();
+            let _ = parse_uuid(&word);
         }
 
         #[test]
         fn display_and_parse_round_trip(bits: u128) {
-            let id = DeadLetterId::from(Uuid::from_u128(bits));
-            prop_assert_eq!(id.to_string().parse(), Ok(id));
-            let _ = uuid_v7_millis(id.uuid());
+            let id = Uuid::from_u128(bits);
+            prop_assert_eq!(parse_uuid(&id.to_string()), Ok(id));
+            let _ = uuid_v7_millis(id);
         }
     }
 }
