@@ -9,7 +9,7 @@ use crate::ui::{self, Console};
 
 /// Gets approval to change `ready` of `all` items, and returns whether there was a prompt.
 ///
-/// `describe_change` describes the change before the prompt. Fails (5) if the operator declines or nobody can be asked.
+/// `describe_change` is called only if there is a prompt. Fails (5) if the operator declines or nobody can be asked.
 pub fn agree(
     context: &mut Context<'_>,
     action: Action,

@@ -41,7 +41,7 @@ pub(super) struct Assessment {
     pub items: Vec<Outcome>,
     /// Descriptions by id, if the items are few or were named.
     subjects: BTreeMap<String, Subject>,
-    /// The members, grouped by what they have in common.
+    /// The members grouped by table, reason, type and error, with the numbers of streams and canary messages.
     common: Vec<Group>,
     /// The error text of each signature in `common`.
     errors: BTreeMap<String, String>,
@@ -55,9 +55,9 @@ pub(super) struct Assessment {
     /// Warnings that are counted over all members, regardless of objections.
     common_warnings: Vec<(String, u64)>,
     warnings: Warnings,
-    /// The flags that a yes at the prompt grants. `with_a_yes` has the number of items that need them, and the
-    /// objections to the first.
+    /// The override flags that a yes at the prompt grants.
     pub by_a_yes: BTreeSet<&'static str>,
+    /// How many items need that yes, and the objections to the first of them.
     with_a_yes: (u64, String),
 }
 
@@ -160,7 +160,8 @@ impl Assessment {
         Ok(assessment)
     }
 
-    /// Counts the matches without judging them, for sessions that cannot write a plan.
+    /// Counts the matches without judging them, for sessions that cannot write a plan. Returns `None` for members that
+    /// cannot be counted this way.
     pub async fn counted(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Self>> {
         let common = match (bulk::kinds_of(tx, members).await?, members) {
             (Some(kinds), _) => grouped(&kinds, 0),
@@ -259,7 +260,7 @@ impl Assessment {
         self.ready() + self.members - self.judged
     }
 
-    /// How many are done once somebody says yes.
+    /// The most items that would be changed if the operator says yes.
     pub fn with_a_yes(&self) -> u64 {
         self.ready_at_most() + self.with_a_yes.0
     }
@@ -292,7 +293,7 @@ impl Assessment {
         })
     }
 
-    /// One line for each grouping, with the most frequent values first.
+    /// One line for each grouping, with the most frequent values first, and then one line for each frequent error.
     pub fn common(&self) -> Vec<String> {
         let mut lines: Vec<(&str, Vec<String>, usize)> = Vec::new();
         let mut errors: Vec<String> = Vec::new();

@@ -34,7 +34,7 @@ impl Subtotals {
 /// `message report` is suggested for up to this many messages.
 const FEW: u64 = 10;
 
-/// The totals as a sentence.
+/// The totals as a sentence. Counts of zero are left out, except for the done items of a real run.
 pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: bool) -> String {
     let known = Action::ALL.iter().find(|known| known.name() == action);
     let past = known.map_or("done", |known| known.past());

@@ -25,13 +25,14 @@ pub(super) async fn change<V: Verb>(
     let mut planned = verb.plan(tx, ids).await?;
     tx.resolve_parameters(verb.parameters());
     for (item, before) in planned.iter_mut().zip(locks.targets) {
-        // Someone else finished or moved the row while we waited. If the id names another row now, that one is not locked.
+        // Someone else finished or moved the row while we waited. If the id names another row now, we hold no lock on
+        // that row.
         if before.is_some() && item.target != before {
             item.target = before;
             item.objections.insert(0, Objection::new("gone", "another session took the row away meanwhile"));
         }
     }
-    // An item that is refused anyway needs no lock and is not deferred.
+    // Only ready items need their locks, so an item that is refused anyway gets no objection for a lock.
     for item in &mut planned {
         if item.ready(given) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
             item.objections.push(locked::objection("another session holds a lock on the row"));
@@ -41,6 +42,7 @@ pub(super) async fn change<V: Verb>(
     if on_locked != OnLocked::Defer {
         left.clear();
     }
+    // Deferred items belong to a later chunk, so this chunk starts at the first item that is not deferred.
     if let Some((_, &first)) = ordinals.iter().enumerate().find(|(nth, _)| !left.contains(nth))
         && !left.is_empty()
     {

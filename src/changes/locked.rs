@@ -1,6 +1,6 @@
 //! The locks of a change, and items whose rows are locked by other sessions.
 //!
-//! A brief lock must neither exclude a message nor let its followers overtake it.
+//! A brief lock must not make a change skip a message, or let the followers of that message overtake it.
 
 use std::collections::BTreeSet;
 

@@ -79,7 +79,7 @@ pub(super) fn malformed(word: &str) -> Outcome {
     }
 }
 
-/// 0 all done, 3 some done, 6 none done.
+/// The exit code of a change: 0 if all items were done, 3 if some were, and 6 if none were.
 pub fn status(tally: Tally) -> ExitStatus {
     match (tally.done, tally.matched()) {
         (done, matched) if done == matched => ExitStatus::Ok,

@@ -24,7 +24,7 @@ use crate::store::{Request, Settled};
 use crate::ui::Console;
 use crate::view::{Format, Kind, Layout, Summary};
 
-/// Up to this many items are listed one by one for people, however they were selected.
+/// A person sees up to this many items one by one, whether ids or a filter selected them.
 pub(super) const FEW: usize = 10;
 
 /// Whether to list the items one by one.

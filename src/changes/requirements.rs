@@ -39,7 +39,8 @@ impl Requirements {
         }
     }
 
-    /// Prints the requirements. `approval` lists the approving flags, and `also` anything needed besides flags.
+    /// Prints what the real run would need. `approval` lists the flags that approve it, and `also` what it needs
+    /// besides flags.
     pub fn print(&self, console: &mut Console, approval: &[String], also: &[&str]) {
         // If nothing would change without one particular set of flags, that set is a requirement.
         let alone = match (self.ready, self.more.len()) {

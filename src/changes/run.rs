@@ -5,12 +5,12 @@
 //!
 //! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different question:
 //!
-//! 1. What does the operator approve (`assessment.rs`)? `--yes` skips this, unless `--max-drift` needs a baseline. A stored plan
-//!    then only plans its first member, to resolve the options that are recorded.
-//! 2. What is true under the locks that [`Verb::lock`] took (`items.rs`)? The first answer is stale by now, because a prompt
-//!    can stay open for any time. Only this plan is applied, so it is never skipped.
+//! 1. What does the operator approve (`assessment.rs`)? `--yes` skips this step, unless `--max-drift` needs a baseline.
+//!    A stored plan then plans only its first member, to resolve the options that are recorded.
+//! 2. What is true under the locks that [`Verb::lock`] took (`items.rs`)? The first answer is stale by now, because a
+//!    prompt can stay open for any time. Only this plan is applied, so this step is never skipped.
 //!
-//! A transaction that is rolled back and tried again repeats 2. A dry run does 2 as a trial, and then 1.
+//! A transaction that is rolled back and tried again repeats step 2. A dry run does step 2 as a trial, and then step 1.
 
 mod preview;
 
@@ -45,7 +45,8 @@ enum Strategy {
     AtOnce,
     /// Show the change and ask before applying it.
     AskFirst,
-    /// The operator agreed. Of the matches of a filter, only these members were shown and may change.
+    /// The operator agreed. With a filter, only these members may change, because only they were shown. With ids, the
+    /// set is empty.
     Agreed(BTreeSet<Member>),
     /// Store a plan and apply it in chunks.
     Planned,
@@ -74,7 +75,7 @@ struct Change<'a> {
     production: bool,
     /// False for `--dry-run` and `--plan-only`.
     applies_now: bool,
-    /// Whether the change is exempt from stating how many items it expects.
+    /// Whether a large change may run without `--expect` or `--max-items`.
     counted: bool,
     /// The override flags that were given, or granted by a yes at the prompt.
     given: Vec<&'static str>,
@@ -109,7 +110,8 @@ pub async fn run(
     if !change.applies_now {
         return change.preview(context).await;
     }
-    // Usage errors come before a missing approval. But assessing the matches of a filter is slow, so fail before that.
+    // Usage errors are normally reported before a missing approval. But assessing the matches of a filter is slow, so a
+    // run that cannot be approved fails first.
     if !flags.yes && named.is_none() && !context.console.interactive() {
         return Err(agree::missing(action));
     }
@@ -122,7 +124,7 @@ pub async fn run(
     let (mut agreed, mut asked) = (false, false);
     let (planned, proposal) = loop {
         if matches!(strategy, Strategy::AtOnce) && !agreed {
-            // Even with `--yes`, say which database is about to change.
+            // Even with `--yes`, warn if a production database is about to change.
             let service = match change.production {
                 true => context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?,
                 false => String::new(),

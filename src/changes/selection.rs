@@ -24,10 +24,10 @@ pub trait Filter: Args {
 
     fn tables(&self) -> &[Self::Table];
 
-    /// The conditions besides the table, by their flags.
+    /// All conditions except the table, keyed by flag name.
     fn given(&self) -> Map<String, Value>;
 
-    /// Whether the conditions besides the table can leave anything out.
+    /// Whether any condition other than the table can exclude rows.
     fn narrows(&self) -> bool;
 
     fn recorded_tables(&self) -> Value;
@@ -141,8 +141,8 @@ impl<F: Filter> Selection<F> {
         let Self { ids, filter, all, bulk } = self;
         check_quotes(context, &ids)?;
         let filtered = !filter.given().is_empty();
-        // `--table` alone is not a filter: it also qualifies ids, which may have got lost. Nor is `--type '*'`, which
-        // may come from an empty variable in a script.
+        // `--table` alone is not a filter, because it also goes with ids, and a script may have lost those. Nor is
+        // `--type '*'`, which may come from an empty variable in a script.
         if ids.is_empty() && !filter.narrows() && !all {
             let what = if filtered { "the filter leaves nothing out" } else { "nothing is selected" };
             return Err(Error::usage(what).hint(

@@ -9,7 +9,7 @@ use crate::domain::change::Outcome;
 use crate::error::{Error, ExitStatus, Result};
 use crate::ui::Console;
 
-/// Most items that are tried; a larger trial would make workers skip the rows that it locks.
+/// The largest number of items in a trial. Workers skip the rows that a trial locks, so it must stay small.
 pub(super) const ITEMS: usize = 500;
 pub(super) const TOO_MANY: &str = "trying so many rows would lock them for the workers";
 
@@ -18,17 +18,17 @@ pub(super) struct Trial {
     /// The outcomes by id. Empty if the change was not tried, or was refused as a whole.
     outcomes: BTreeMap<String, Outcome>,
     not_tried: Option<&'static str>,
-    /// Why it would be refused as a whole.
+    /// Why the change would be refused as a whole.
     refusal: Option<Error>,
-    /// Whether a second person has to approve it.
+    /// Whether a second person has to approve the change.
     pub second_person: bool,
 }
 
 impl Trial {
     /// Runs `attempt`, which makes the change, rolls it back, and returns the outcomes or its reason for not trying.
     ///
-    /// Its argument tells it to skip the second person's approval. Only errors that would also prevent a plan are
-    /// returned.
+    /// `attempt` is called again with `true` if it needs a second person, and must then skip that approval. An error is
+    /// returned only if it would also prevent a plan.
     pub async fn of(
         mut attempt: impl AsyncFnMut(bool) -> Result<std::result::Result<Vec<Outcome>, &'static str>>,
     ) -> Result<Self> {

@@ -57,7 +57,7 @@ impl Warnings {
         }
     }
 
-    /// The most frequent warnings with their counts.
+    /// The most frequent kinds of warnings, each with its count and the text of its first occurrence.
     pub fn counted(&self) -> impl Iterator<Item = (u64, &str)> {
         self.kinds().into_iter().take(KINDS).map(|kind| (kind.count, kind.text.as_str()))
     }

@@ -76,7 +76,7 @@ pub async fn apply(
     Ok(status(tally))
 }
 
-/// Applies chunks until none is left or the pacer stops. Returns the totals and the reason for stopping.
+/// Applies chunks until none is left or the pacer stops. Returns the totals and, if the pacer stopped, its reason.
 async fn do_chunks(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,

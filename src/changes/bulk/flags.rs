@@ -28,7 +28,7 @@ pub struct BulkFlags {
 }
 
 impl BulkFlags {
-    /// Whether they ask for more than one transaction.
+    /// Whether these flags can split the change into several transactions.
     pub fn splits(&self) -> bool {
         self.chunk.is_some() || self.pace != PaceFlags::default()
     }

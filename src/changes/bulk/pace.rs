@@ -21,9 +21,9 @@ use crate::store::record::outcomes;
 
 /// In production, a larger replay needs `--canary` or `--no-canary`.
 const CANARY_IN_PRODUCTION: i64 = 1_000;
-/// How long a canary may take to settle.
+/// The default of `--canary-wait`.
 const CANARY_WAIT: Duration = Duration::from_secs(300);
-/// Per cent of the messages that may fail again.
+/// The default of `--stop-on-refailure`, in per cent. It applies only with a canary.
 const REFAILURE: u32 = 10;
 /// The polling interval while the operation waits.
 const POLL: Duration = Duration::from_millis(500);
@@ -32,7 +32,7 @@ const WATCH: Duration = Duration::from_secs(5);
 /// The smallest sample for which a failure rate is meaningful.
 const MIN_SAMPLE: usize = 20;
 
-// Flags for how fast many items are done, and what stops it.
+// Flags for the speed of a bulk change, and the conditions that stop it.
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
 #[command(next_help_heading = "Many items")]
 pub struct PaceFlags {
@@ -187,12 +187,13 @@ pub struct Pacer {
     passed: bool,
     /// The current canary is below this ordinal.
     ///
-    /// Above it are canaries that failed before this run. The operator has presumably fixed something, which fresh
-    /// messages have to prove.
+    /// Canaries that failed before this run have higher ordinals. The operator has presumably fixed something since,
+    /// and only fresh messages can prove that.
     below: i32,
     /// Whether a new canary runs although the operation has already got past an earlier one.
     again: bool,
-    /// How many messages had failed again, and how many had settled, before this run. They do not count against it.
+    /// How many messages had failed again, and how many were no longer waiting, when this run began. They do not count
+    /// towards its failure rate.
     before: Option<(usize, usize)>,
     /// How many items were skipped or failed before this run. The operator who resumes knows about them.
     undone: Option<u64>,
@@ -266,7 +267,8 @@ impl Pacer {
         }))
     }
 
-    /// Lets the canary go first, and waits for its outcome.
+    /// Lets the canary go first, and waits for its outcome. Returns an ordinal limit for the next chunk while the
+    /// canary has items left, and `None` once it has passed.
     async fn gate(&mut self, context: &mut Context<'_>) -> Result<Result<Option<i32>, Stop>> {
         let operation = self.operation;
         let mut wait = self.pace.canary_wait.unwrap_or(CANARY_WAIT);

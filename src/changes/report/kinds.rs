@@ -1,4 +1,4 @@
-//! The kinds of reports that changes print, and their rows.
+//! The reports that changes print, with their rows and columns.
 
 use serde_json::Value;
 use uuid::Uuid;

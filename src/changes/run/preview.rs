@@ -74,7 +74,7 @@ impl Change<'_> {
         Ok(if self.named.is_some() { ExitStatus::Ok } else { context.status_of_list(count) })
     }
 
-    /// Makes the whole change and rolls it back.
+    /// Makes the whole change and rolls it back, unless it has too many items for a trial.
     async fn try_out(&self, context: &mut Context<'_>) -> Result<Trial> {
         Trial::of(async |approved| {
             let attempt = async |tx: &mut AuditedTx<'_>| {

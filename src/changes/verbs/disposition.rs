@@ -77,7 +77,8 @@ pub fn next_step(
 
 /// Finds dead letters by their id, or by the id of a message with exactly one unrecovered dead letter.
 ///
-/// Recovered dead letters get an objection unless `recovered` is set.
+/// Unless `recovered` is set, a dead letter gets an objection if it was recovered or its message is back in a work
+/// table.
 pub async fn find(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -113,8 +114,8 @@ pub async fn find(
     Ok(planned)
 }
 
-/// Objects to deciding about dead letters whose messages were put back and still wait or run: the service would handle the
-/// message all the same, and lose the link by which it settles the dead letter (facts §6.31).
+/// Objects to deciding about a dead letter whose message was put back and still waits or runs. The service would run
+/// the message anyway, and would lose the link that it needs to mark the dead letter as recovered (facts §6.31).
 async fn object_to_linked(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
     let ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
     let back = dead_letters::put_back_before(tx, &ids).await?;
@@ -145,7 +146,7 @@ fn is_recovered(letter: &DeadLetter) -> bool {
 
 /// Turns a filter on dead letters into a selection of messages to run again, with one dead letter for each.
 ///
-/// Settled messages are left out unless the filter asks for them. `again` includes those that already came back.
+/// Messages that already came back are left out, unless `again` is set or the filter has `--status`.
 pub fn messages(selected: Members, again: bool) -> Members {
     match selected {
         Members::DeadLetters(filter) => {
@@ -169,7 +170,8 @@ fn leave_out_settled(found: &mut Vec<ResolvedLetter>) {
     });
 }
 
-/// Picks the dead letter with this id, or else the message's only unrecovered one.
+/// Picks the dead letter with this id, or else the message's only unrecovered one. If all are recovered, it picks the
+/// newest.
 fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<ResolvedLetter> {
     if let Some(odd) = named.unreadable.first() {
         // Refuse even if there are others, because the unreadable one may be the one that is meant.
@@ -282,7 +284,7 @@ pub async fn decide<F: AsRef<ResolvedLetter>>(
     Ok(outcomes(items, &changed, |_| (status, disposition)))
 }
 
-/// Does what the service's sweep for `generation` does, with a line in the notes.
+/// Does what the service's sweep for `generation` does, and adds a line to the notes.
 pub(super) async fn sweep(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &Planned<ResolvedLetter>)],
@@ -298,7 +300,7 @@ pub(super) async fn sweep(
 
 /// Has the service release a whole cohort over `stagger` seconds, and adds a line to the notes.
 ///
-/// `items` must be all the dead letters that it holds for this fingerprint.
+/// `items` must be all the dead letters that the service holds for this fingerprint.
 pub(super) async fn release_cohort(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &Planned<ResolvedLetter>)],

@@ -1,7 +1,7 @@
 //! Objections and warnings for handing dead letters to the service's own recovery.
 //!
-//! `unhold` and `retry-by-service` hand over at once, `hold --until-deploy` later. The service takes whatever is in its
-//! table, without checking who owns a message or whether it may run again.
+//! `unhold`, `retry-by-service`, `sweep` and `release-cohort` hand over at once, and `hold --until-deploy` does so
+//! later. The service takes whatever is in its table, without checking who owns a message or whether it may run again.
 
 use std::collections::BTreeMap;
 
@@ -131,8 +131,8 @@ pub fn unknown_rival(odd: &UnreadableLetter) -> Objection {
 
 /// Warns about what the service's recovery will do and what it loses.
 ///
-/// `asked` means that a person requested the recovery. For a message that only the service can put back, it then counts
-/// as the first attempt.
+/// `asked` means that a person requested the recovery. If only the service can put the message back, its recovery
+/// attempts are then counted from zero.
 pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
     rules: RecoveryRules,
     planned: &mut [Planned<F>],

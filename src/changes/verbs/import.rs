@@ -19,7 +19,7 @@ use crate::store::service::dead_letter_copies::{self, Arrival};
 use crate::store::service::writes::imports;
 use crate::store::{AuditedTx, ReadTx};
 
-/// How many bytes are sent to the server at once. The last line may exceed the limit.
+/// A batch of lines for the server ends with the line that reaches this many bytes.
 const BATCH_BYTES: usize = 8 * 1024 * 1024;
 
 pub async fn scan(context: &mut Context<'_>, name: &str, file: File) -> Result<(ImportFile, Vec<Uuid>)> {

@@ -49,7 +49,7 @@ impl CsvColumns {
 
     /// Converts a field to JSON.
     ///
-    /// Quotes distinguish an empty string from NULL. If the quoting is no help, the column decides: only text can be
+    /// Quotes normally distinguish an empty string from NULL. Where they do not, the column decides: only text can be
     /// empty, and a required column cannot be NULL.
     fn value(&self, column: &ColumnName, field: Option<String>) -> String {
         let text = field.filter(|text| !text.is_empty() || column.is_text && !self.heading.is_quoted());

@@ -116,7 +116,6 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
     Ok(file)
 }
 
-/// Hashes all that is read.
 struct HashingReader<'f> {
     file: &'f File,
     content: &'f mut Sha256,
@@ -204,7 +203,8 @@ impl ImportFile {
         &self.digest
     }
 
-    /// Reads the line of a dead letter as JSON. Fails if the file has changed since the scan.
+    /// Reads the line of a dead letter as JSON. Fails if it can no longer be read where the scan found it. Other
+    /// changes to the file are not noticed.
     pub(super) fn line(&self, id: Uuid) -> Result<String> {
         let changed = || Error::new(ExitStatus::Failed, "the file changed while it was read");
         let place = self.places.binary_search_by_key(&id, |place| place.id).map_err(|_| changed())?;
@@ -228,7 +228,7 @@ impl ImportFile {
         format!("line {}{wrong}", place.map_or(0, |place| self.places[place].line))
     }
 
-    /// How long the line of an id is, in bytes.
+    /// The length of the line with this id, in bytes.
     pub(super) fn length(&self, id: Uuid) -> usize {
         let place = self.places.binary_search_by_key(&id, |place| place.id);
         place.map_or(0, |place| self.places[place].length)

@@ -1,4 +1,4 @@
-//! The rules of each change: one implementation of [`Verb`](super::Verb) for each, and the guards that they share.
+//! The rules of each change, as an implementation of [`Verb`](super::Verb), and the guards that several of them share.
 //!
 //! A command builds its verb from flags. `operation apply` rebuilds it from the parameters of a recorded plan.
 

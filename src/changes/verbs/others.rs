@@ -1,4 +1,4 @@
-//! Checks the other dead letters of a message.
+//! Warns about the other dead letters of a message.
 
 use std::collections::BTreeSet;
 

@@ -31,7 +31,7 @@ pub fn releasing(parameters: &Value, author: Author, settings: &Settings) -> imp
 
 pub struct Releasing {
     pub fingerprint: String,
-    /// Seconds over which the service spreads them.
+    /// The number of seconds over which the service spreads the recoveries.
     pub stagger: i32,
     pub handover: Handover,
     pub author: Author,
@@ -98,7 +98,7 @@ impl Verb for Releasing {
     ) -> Result<Vec<Outcome>> {
         let cohort = (self.fingerprint.as_str(), self.stagger);
         let outcomes = disposition::release_cohort(tx, items, cohort, &self.author).await?;
-        // An UPDATE wakes nobody (facts §5).
+        // An UPDATE does not wake the instances, so notify them (facts §5).
         ring::everyone(tx, ring::DEAD_LETTER).await?;
         Ok(outcomes)
     }

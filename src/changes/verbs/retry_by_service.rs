@@ -102,7 +102,7 @@ impl Verb for Retrying {
         let (decision, disposition) = (Decision::Recover, Disposition::RETRY_NOW);
         let outcomes =
             disposition::decide(tx, items, decision, disposition, &self.author, |_| self.at.at()).await?;
-        // An UPDATE wakes nobody (facts §5). With `--at` nothing is due yet, so no wake-up is needed.
+        // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is due yet.
         if self.at.at().is_none() {
             ring::everyone(tx, ring::DEAD_LETTER).await?;
         }

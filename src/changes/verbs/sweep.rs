@@ -73,7 +73,7 @@ impl Verb for Sweeping {
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
         let outcomes = disposition::sweep(tx, items, &self.generation, &self.author).await?;
-        // An UPDATE wakes nobody (facts §5).
+        // An UPDATE does not wake the instances, so notify them (facts §5).
         ring::everyone(tx, ring::DEAD_LETTER).await?;
         Ok(outcomes)
     }

@@ -1,4 +1,5 @@
-//! Rows at the attempts cap: the next claim dead-letters such a row before it runs (facts §6.29).
+//! Guards for rows that have used all their attempts. The next claim moves such a row to the dead letters without
+//! running it (facts §6.29).
 
 use clap::Args;
 use serde::{Deserialize, Serialize};
@@ -53,7 +54,7 @@ pub fn at_cap(row: &WorkRow, cap: i32) -> bool {
     tries_left(row.table, row.counter(), row.tries(), cap) == 0
 }
 
-/// What the next claim does to a row at the cap.
+/// Describes what the next claim does to a row at the cap.
 pub fn fate(row: &WorkRow, cap: i32) -> String {
     let what = if row.failures.is_some() { "failures" } else { "attempts" };
     format!(

@@ -40,13 +40,13 @@ pub async fn of(tx: &mut ReadTx<'_>, planned: &[Planned<WorkRow>]) -> Result<Dur
     }
 }
 
-/// Inbox rows that would be deleted before they run, and so get a new `received_at` as in a replay. Filled while
-/// planning.
+/// The inbox rows that get a new `received_at`, as in a replay, so that the service does not delete them before they
+/// run. Planning fills this set.
 #[derive(Debug, Default)]
 pub struct Renewals(RefCell<BTreeSet<Uuid>>);
 
 impl Renewals {
-    /// Like [`check`], but renews the row if that keeps it until `due`.
+    /// Like [`check`], but renews the row instead if the service would then keep it until `due`.
     ///
     /// A row that has more than half of its retention left by then is not renewed.
     pub fn check(

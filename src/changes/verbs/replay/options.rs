@@ -81,7 +81,7 @@ impl Default for Options {
 }
 
 impl Options {
-    /// Reads the options of a recorded plan. Fails on one that this version does not know.
+    /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are ignored.
     pub fn recorded(parameters: &Value) -> Result<Self> {
         let table = parameters["table"].as_str().and_then(|name| SourceTable::from_str(name, true).ok());
         Ok(Self { table, overrides: Overrides::recorded(parameters), ..recorded::options(parameters)? })

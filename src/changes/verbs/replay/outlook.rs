@@ -26,7 +26,7 @@ pub struct Outlook {
 
 impl Outlook {
     fn of<F>(item: &Planned<F>) -> Self {
-        // Each is judged as if it were replayed alone.
+        // Judge each dead letter as if it were replayed alone, even if another one in the batch has the same message.
         let mut decisive = item.decisive(&[]);
         decisive.retain(|objection| objection.code != "twice");
         if decisive.is_empty() {
@@ -54,7 +54,8 @@ impl Outlook {
 
 /// Predicts the replay of each dead letter in its service.
 ///
-/// A dead letter is left out if the role lacks privileges, the schema is too old, or the check times out.
+/// The dead letters of a service are left out if the role lacks privileges, the schema is too old, the configuration is
+/// unreadable, or the check times out.
 pub async fn outlooks(
     store: &mut Store,
     settings: &Settings,

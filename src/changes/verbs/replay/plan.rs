@@ -82,8 +82,8 @@ fn unreadable(letters: &[UnreadableLetter], named: Uuid) -> Option<&UnreadableLe
     letters.iter().find(|odd| odd.dead_letter_id == named || odd.source_id == named)
 }
 
-/// Resolves the ids, collects the objections, and places each message. `habits` is a cache by message type, which this
-/// fills.
+/// Resolves the ids, collects the objections, and places each message. `habits` caches the usual column values of each
+/// message type, and gets the types that are new.
 pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
@@ -242,7 +242,7 @@ struct Planner<'a> {
     rules: Rules,
     capabilities: Capabilities,
     now: Instant,
-    /// An inbox row received after this keeps its time.
+    /// An inbox row that was received after this time keeps its `received_at`.
     young: Instant,
     details: BTreeMap<Uuid, Details>,
     surroundings: Surroundings,
@@ -366,7 +366,7 @@ impl Planner<'_> {
         Unplaced {
             message_id: letter.source_id,
             saved,
-            // Without a before-image, use the best guess. The neighbours bound it.
+            // Without a before-image, guess the time from the event or the id. The neighbours limit the guess.
             original: saved.map(|saved| saved.at).or(details.event.map(|event| event.created_at)).or(made),
             neighbours: self.surroundings.neighbours.get(&letter.dead_letter_id).copied().unwrap_or_default(),
         }
@@ -407,7 +407,8 @@ impl Item {
         effect
     }
 
-    /// Builds the `after` value for the audit. `superseded` holds the before-images of the older dead letters.
+    /// Builds the `after` value for the audit. `superseded` holds the before-images of the message's other dead
+    /// letters.
     pub fn after(&self, superseded: &BTreeMap<Uuid, Value>) -> Value {
         let facts = &self.facts;
         let others = facts.choice.others.iter().map(|other| other.letter.dead_letter_id);

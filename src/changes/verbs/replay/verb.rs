@@ -1,4 +1,4 @@
-//! Applies a replay: locks the dead letters, puts their messages back, settles them, and wakes the workers.
+//! Applies a replay: locks the dead letters, puts their messages back, updates the dead letters, and wakes the workers.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -142,10 +142,10 @@ impl Verb for Replaying {
         Ok(items().map(subject).collect())
     }
 
-    /// Without the index every chunk scans the outbox, so larger chunks are faster.
+    /// Without the outbox's index by stream, every chunk scans the outbox, so larger chunks are faster.
     ///
-    /// The stream locks of even larger ones would not fit (`lock_streams.sql`), and two connections would wait for each
-    /// other.
+    /// Even larger chunks would need too many stream locks (`lock_streams.sql`), and two connections would wait for
+    /// each other.
     fn chunk(&self, capabilities: &Capabilities) -> u32 {
         if capabilities.outbox_stream_index() { bulk::CHUNK } else { 4 * bulk::CHUNK }
     }
@@ -160,7 +160,7 @@ impl Verb for Replaying {
 
     async fn lock(&self, tx: &mut AuditedTx<'_>, ids: &[Uuid], on_locked: OnLocked) -> Result<Locks> {
         if on_locked != OnLocked::Wait {
-            // Locking all dead letters of the messages saves a bulk change the search for their owners.
+            // A bulk change locks all dead letters of the messages, so that it need not look up their owners first.
             return replay::lock(tx, ids).await.map(Locks::without_lookup);
         }
         let found = locate(tx, ids, &self.options).await?;
@@ -303,7 +303,7 @@ impl Replaying {
         members: &[&Item],
         side_effects: &mut SideEffects,
     ) -> Result<Rung> {
-        // Where the service puts messages back, it counts them itself.
+        // If the service's own function puts the messages back, it also updates their observation counts.
         let counts = !tx.capabilities().recovery().follows_message || self.options.reset_observations;
         if table == WorkTable::Inbox && counts {
             let messages: Vec<Uuid> = members.iter().map(|item| message(item)).collect();

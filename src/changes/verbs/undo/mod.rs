@@ -164,7 +164,7 @@ impl UndoMethod {
         }
     }
 
-    /// Whether items are identified by message id, because they are or were work rows.
+    /// Whether items are identified by message id, because they were work rows before the change.
     pub fn by_message(self) -> bool {
         matches!(self, Self::Row | Self::PutBack)
     }

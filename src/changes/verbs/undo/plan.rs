@@ -30,9 +30,9 @@ pub struct Item {
     pub row_here: bool,
     /// Whether the dead letter still exists.
     pub letter_here: bool,
-    /// Whether the service recovers the dead letter by itself afterwards.
+    /// Whether the service will recover the dead letter by itself after the undo.
     pub due: bool,
-    /// created_at or received_at of a row that is put back.
+    /// The `created_at` or `received_at` for a row that is put back.
     pub placed_at: Option<Instant>,
 }
 
@@ -313,7 +313,8 @@ fn warn_of_fate(
 ) {
     let after = item.facts.as_ref().and_then(|item| item.done.scheduled_after);
     let due = row.scheduled_for;
-    // The next claim comes no sooner if the row waits at least as long as now, or gets its lease back.
+    // Warn about the next claim only if the undo brings it forward. It does not if the row will wait at least as long
+    // as it does now, or gets its lease back.
     let sooner = match options.action {
         Action::Promote => due != Some(Instant::Infinity) && row.coalesce_group.is_none(),
         Action::Release => false,

@@ -26,7 +26,7 @@ pub struct Undoing {
 struct UndoResults {
     /// Ordinals of the items that were undone.
     done: BTreeSet<i32>,
-    /// The workers that were woken.
+    /// Which workers were notified, for each table.
     rung: BTreeMap<WorkTable, Rung>,
 }
 
