@@ -1,7 +1,7 @@
 //! The one error type that reaches the user: message, exit code ([`ExitStatus`]), causes and hints.
 //!
-//! It depends on no other module. Messages are lower-case fragments, and hints are sentences that start with an
-//! imperative. To add only a message to a library's error, use `anyhow`'s `context`, which gives exit code 1.
+//! It depends on no other module. Messages and hints are in lower case and have no full stop. A hint says what to do
+//! next. To add only a message to a library's error, use `anyhow`'s `context`, which gives exit code 1.
 
 use std::error::Error as StdError;
 use std::fmt;
@@ -54,7 +54,7 @@ impl ExitStatus {
     /// UNKNOWN of `check`: any failure to get a result, including a usage error.
     pub const CHECK_UNKNOWN: Self = Self::Partial;
 
-    /// Every exit code with its meaning, for the manual: a fragment without a full stop.
+    /// Every exit code with its meaning, for the manual. The texts have no full stop.
     pub const ALL: [(Self, &'static str); 17] = [
         (Self::Ok, "all done"),
         (Self::Failed, "failed"),
@@ -81,7 +81,7 @@ impl ExitStatus {
 
 pub type Result<T, E = Error> = std::result::Result<T, E>;
 
-/// An error to show: `error: ` message, the chain of causes, then hints.
+/// An error for the user. It is printed as the message, the chain of causes, and then the hints.
 #[derive(Debug)]
 pub struct Error {
     status: ExitStatus,
@@ -115,12 +115,12 @@ impl Error {
         Self::new(ExitStatus::Schema, message)
     }
 
-    /// Exit code 70: something that cannot happen did.
+    /// Exit code 70: a bug in this program.
     pub fn bug(message: impl Into<String>) -> Self {
         Self::new(ExitStatus::Bug, message)
     }
 
-    /// Adds a hint, a sentence that starts with an imperative.
+    /// Adds a hint that says what to do next.
     #[must_use]
     pub fn hint(mut self, hint: impl Into<String>) -> Self {
         self.hints.push(hint.into());

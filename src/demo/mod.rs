@@ -1,5 +1,6 @@
-//! A private PostgreSQL server, and the incident that is shown on it. May use `error`, `settings`, `domain`
-//! and the migrations of `store`; knows no command.
+//! A private PostgreSQL server, and the demo incident on it.
+//!
+//! This module may use `error`, `settings`, `domain` and the migrations of `store`, but no command.
 
 pub mod incident;
 pub mod packages;

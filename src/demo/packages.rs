@@ -85,14 +85,14 @@ const MANAGERS: [Manager; 4] = [
 pub struct Installation {
     commands: Vec<Vec<&'static str>>,
     path: OsString,
-    /// This user cannot run them.
+    /// Whether the commands need root, while this user is not root and there is no `sudo`.
     needs_root: bool,
     /// A sentence that describes the side effects.
     pub side_effects: Option<&'static str>,
 }
 
 impl Installation {
-    /// Installs `packages` with the first package manager on `path`.
+    /// Builds the commands for the first package manager on `path` that this user may use. It runs nothing.
     fn with(path: &OsStr, is_root: bool, packages: &[Package]) -> Option<Self> {
         let there = |program: &str| env::split_paths(path).any(|folder| folder.join(program).is_file());
         let serves = |manager: &&Manager| there(manager.program) && (manager.as_root || !is_root);
@@ -110,7 +110,7 @@ impl Installation {
         Some(Self { commands, path: path.to_owned(), needs_root, side_effects: manager.side_effects })
     }
 
-    /// Runs the commands, whose output goes to standard error: standard output is for reports.
+    /// Runs the commands. Their output goes to standard error, because standard output is for reports.
     fn run(&self) -> Result<()> {
         for words in &self.commands {
             let failed = |why: String| {

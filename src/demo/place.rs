@@ -10,7 +10,8 @@ use super::server::{Account, Server};
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, demo_config_path};
 
-/// Used for root, because the server runs as another user who cannot enter root's state folder.
+/// The server's folder when root runs the demo, because the server runs as another user who cannot enter root's state
+/// folder.
 const FOLDER_FOR_ROOT: &str = "/var/lib/whizbang/demo";
 
 /// The incident's sagas and invariants.

@@ -28,26 +28,26 @@ use crate::error::{Error, ExitStatus, Result};
 
 /// The server's superuser, which needs no password on the private socket.
 pub(super) const SUPERUSER: &str = "postgres";
-/// Shorter than the 104 bytes (macOS) that a socket address holds.
+/// A socket address holds only 104 bytes on macOS.
 const SOCKET_PATH_LIMIT: usize = 100;
 const POLL: Duration = Duration::from_millis(15);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Listen {
-    /// On its Unix socket, which only the owner of the folder (and root) reaches.
+    /// Only on its Unix socket, which just root and the owner of the folder can reach.
     SocketOnly,
-    /// On the loopback address as well, with a password; port 0 takes a free one.
+    /// Also on the loopback address, with a password. Port 0 picks a free port.
     SocketAndTcp(u16),
 }
 
 #[derive(Clone, Debug)]
 pub struct ServerSpec {
-    /// Folder for everything: data, log, socket, password. Created where missing, mode 0700.
+    /// The folder for the data, log, socket and password. It is created with mode 0700 if it is missing.
     pub folder: PathBuf,
     pub listen: Listen,
     /// Server settings, as `-c name=value`.
     pub settings: Vec<(String, String)>,
-    /// Whether the data shall survive a crash of the machine; otherwise nothing is synced to disk.
+    /// Whether the data must survive a crash of the machine. If not, nothing is synced to disk.
     pub durable: bool,
 }
 
@@ -55,7 +55,7 @@ pub struct ServerSpec {
 pub enum Status {
     /// There is no data in the folder.
     Absent,
-    /// There is data, and no process.
+    /// There is data, but no server runs.
     Stopped,
     /// It runs, but does not accept connections (starting or stopping).
     Busy,
@@ -77,12 +77,11 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts the server of `spec.folder`, after `initdb` where the folder is new, and waits until it accepts
-    /// connections (60 s at most). It runs in a process group of its own, so Ctrl-C does not reach it.
+    /// Starts the server in `spec.folder`, and waits up to 60 s until it accepts connections. A new folder gets
+    /// `initdb` first. The server has its own process group, so Ctrl-C does not reach it.
     ///
-    /// # Errors
-    /// [`ExitStatus::Unavailable`]: no server programs, or it does not start (with the end of its log);
-    /// [`ExitStatus::Conflict`]: it runs already; [`ExitStatus::Failed`]: the folder cannot be used.
+    /// Fails with [`ExitStatus::Unavailable`] if the server programs are missing or the server does not start, with
+    /// [`ExitStatus::Conflict`] if it already runs, and with [`ExitStatus::Failed`] if the folder cannot be used.
     pub fn start(spec: &ServerSpec) -> Result<Self> {
         let binaries = Binaries::find()?;
         let account = Account::for_server()?;
@@ -159,7 +158,7 @@ impl Server {
         &self.socket_dir
     }
 
-    /// The TCP port; without TCP only the number in the socket's name.
+    /// The TCP port. Without TCP, it is only the number in the socket's name.
     pub fn port(&self) -> u16 {
         self.port
     }
@@ -173,8 +172,8 @@ impl Server {
         log_file(&self.folder)
     }
 
-    /// Connection URL over the Unix socket, as the superuser. The host is a query parameter, the one spelling
-    /// of a socket folder that every client accepts.
+    /// The superuser's URL for the Unix socket. The host is a query parameter, because only that way of giving a socket
+    /// folder works in every client.
     pub fn url(&self, database: &str) -> String {
         self.url_as(SUPERUSER, database)
     }
@@ -247,7 +246,7 @@ fn answers(file: PidFile) -> bool {
     UnixStream::connect(file.socket_dir.join(format!(".s.PGSQL.{}", file.port))).is_ok()
 }
 
-/// Held while a server is being started; the system frees it with the process.
+/// Takes the lock that is held while a server starts. The system releases it when the process ends.
 fn lock(folder: &Path) -> std::io::Result<File> {
     let file = File::create(folder.join("start.lock"))?;
     file.lock()?;

@@ -69,9 +69,9 @@ impl ClaimedRow {
 /// How long to work.
 #[derive(Clone, Copy, Debug)]
 pub enum Until {
-    /// Until no message can run, and not longer than this.
+    /// Until no message can run, but no longer than this.
     Idle(Duration),
-    /// The whole time.
+    /// For this long, even if there is nothing to do.
     Over(Duration),
 }
 
@@ -137,7 +137,7 @@ async fn connect(server: &Server) -> Result<PgConnection> {
     Ok(connection)
 }
 
-/// Takes some messages of each table and finishes them.
+/// Recovers the dead letters that are due, then claims and finishes one batch from each table.
 async fn round(worker: &mut Worker, ended: &impl Fn() -> bool, tally: &mut Tally) -> sqlx::Result<()> {
     worker.recover_due(BATCH_SIZE).await?;
     for table in WorkTable::ALL {

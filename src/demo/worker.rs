@@ -12,7 +12,7 @@ use uuid::Uuid;
 use crate::domain::tables::WorkTable;
 use crate::store::service::whizbang_schema::Shape;
 
-/// Claims after which an instance gives a row up (facts §3.3).
+/// The number of attempts after which an instance moves a row to the dead letters (facts §3.3).
 const CAP: i32 = 10;
 
 /// The service's recovery from era E on. The database restores outbox messages and projection items. For the rest, C#
@@ -36,14 +36,14 @@ const RECOVER_FROM_E_ON: &str = r#"
     FROM wh_dead_letters AS d, LATERAL (SELECT split_part(d.message_type, ',', 1)) AS type (name)
     WHERE d.dead_letter_id = $1"#;
 
-/// An instance of the service, with a connection of its own whose search path begins with the schema.
+/// An instance of the service. It has its own connection, whose search path begins with the service's schema.
 pub struct Worker {
     connection: PgConnection,
     instance: Uuid,
     shape: Shape,
-    /// How long a claim holds.
+    /// How long a claimed row stays leased.
     pub lease: Duration,
-    /// The build it stamps on dead letters.
+    /// The build of the service that is recorded in its dead letters.
     pub generation: String,
     /// Outbox rows claimed per stream, from era D on. Earlier eras claim every runnable row.
     pub run_length: i32,
@@ -109,7 +109,7 @@ impl Worker {
             .await
     }
 
-    /// Position by id among the live instances, and their number (facts §1.7).
+    /// This instance's position among the live instances, ordered by id, and their number (facts §1.7).
     async fn rank(&mut self) -> Result<(i32, i32)> {
         let row = sqlx::query(
             "SELECT (count(*) FILTER (WHERE instance_id < $1))::int, count(*)::int
@@ -121,7 +121,7 @@ impl Worker {
         Ok((row.try_get(0)?, row.try_get(1)?))
     }
 
-    /// Reports a failure: the Failed bit, the text, and a later try.
+    /// Reports a failure, which sets the Failed bit, stores the error and schedules another try.
     pub async fn fail(&mut self, table: WorkTable, id: Uuid, reason: i32, error: &str) -> Result<()> {
         let sql = match table {
             WorkTable::Outbox => "SELECT process_outbox_failures($1, now())",

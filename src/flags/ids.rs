@@ -36,7 +36,7 @@ pub fn status_of_shown(status: ExitStatus, any_known: bool, any_unknown: bool) -
 
 #[derive(Clone, Debug, Default)]
 pub struct NamedIds {
-    /// Each id once, in the order of the first mention.
+    /// The ids without duplicates, in the order in which they first appear.
     pub ids: Vec<Uuid>,
     /// Input that is not an id, escaped for display.
     pub malformed: Vec<String>,

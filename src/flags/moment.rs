@@ -62,7 +62,7 @@ impl Moment {
     }
 }
 
-/// Parses a time or duration as an age limit.
+/// Parses the value of a flag such as `--older-than`, which is a time or a duration.
 pub fn bound(flag: &str, text: Option<String>) -> Result<Option<Bound>> {
     let Some(text) = text else { return Ok(None) };
     let bound = Bound::parse(&text).map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;

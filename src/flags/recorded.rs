@@ -38,7 +38,7 @@ pub fn was_given(parameters: &Value, flag: &str) -> bool {
     parameters["overrides"].as_array().is_some_and(|flags| flags.iter().any(|given| given == flag))
 }
 
-/// Restores recorded options. A value that this version does not know is a schema error (7).
+/// Restores recorded options. A value that cannot be read is a schema error (7).
 pub fn options<T: DeserializeOwned>(parameters: &Value) -> Result<T> {
     T::deserialize(parameters)
         .map_err(|error| Error::schema("the options of the plan cannot be read").because(error))

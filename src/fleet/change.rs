@@ -1,4 +1,5 @@
-//! A change is about one service. For a fleet it is only tried as a dry run, and printed as a command for each service.
+//! A change applies to only one service. For a fleet, it is tried as a dry run and printed as one command for each
+//! service.
 
 use super::{Fleet, heading};
 use crate::context::{Context, Previewed};
@@ -18,7 +19,7 @@ pub struct Proposal {
 }
 
 impl Fleet<'_> {
-    /// Adds to a refusal the command for each profile.
+    /// Adds one hint for each profile to a refusal, with the command for that profile.
     pub fn offer_each(&self, refusal: Error, command: &Command) -> Error {
         self.members.iter().fold(refusal, |refusal, member| {
             let profile = member.profile.as_str();
@@ -28,7 +29,7 @@ impl Fleet<'_> {
 
     /// Runs `dry_run` everywhere, and prints `command` for each service that has something to change.
     ///
-    /// If there is any, the exit code is 5, because a script must not take this for the change.
+    /// If a command is printed, the exit code is 5, so that a script does not think that the change was made.
     pub fn propose(
         &mut self,
         command: impl Fn(Previewed) -> Command + Sync,
@@ -48,7 +49,8 @@ impl Fleet<'_> {
             match dry_run(context).await {
                 Ok(_) => {}
                 Err(_) if context.previewed == Some(Previewed::NOT_HERE) => {}
-                // This is an answer: the operation has ended, say, or has another count than `--expect`.
+                // A refusal is an answer, not a failure of the database. For example, the operation has ended, or the
+                // count differs from `--expect`.
                 Err(refusal) if matches!(refusal.status(), ExitStatus::Conflict | ExitStatus::Declined) => {
                     context.console.warn(&refusal.with_causes());
                     refusal.hints().iter().for_each(|hint| context.console.note(&format!("hint: {hint}")));
@@ -99,7 +101,7 @@ impl Fleet<'_> {
     }
 }
 
-/// Everything that a dry run said, as people would have read it.
+/// The whole output of a dry run, formatted for people.
 fn lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
     let wrapped = |line: &str| -> Vec<String> {
         let (indent, words) = line.split_at(line.len() - line.trim_start().len());
@@ -125,7 +127,7 @@ fn lines(transcript: Transcript, layout: &Layout) -> Result<Vec<String>> {
         .collect())
 }
 
-/// The commands stand together at the end, where they can be copied.
+/// Formats the dry runs, and then all commands together, so that they are easy to copy.
 fn text(proposals: &[Proposal]) -> String {
     let mut text = String::new();
     for proposal in proposals {

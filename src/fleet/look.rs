@@ -19,7 +19,7 @@ impl Fleet<'_> {
         for (member, answer) in self.members.iter_mut().filter(|member| member.failure.is_none()).zip(answers)
         {
             member.status = answer.value;
-            // It is no news that one service does not know an id which another one knows.
+            // If one service knows the id, drop the complaints of the services that do not.
             if member.status == ExitStatus::Conflict && status != ExitStatus::Conflict {
                 member.transcript = Transcript::default();
             }
@@ -51,7 +51,7 @@ impl Fleet<'_> {
     }
 }
 
-/// One exit code for several. Trouble anywhere counts, whereas "nothing found" has to hold everywhere.
+/// Combines the exit codes. Trouble in any database counts, but "nothing found" counts only if it is true of all.
 fn combined(statuses: &[ExitStatus]) -> ExitStatus {
     let rank = |status: &ExitStatus| match status {
         ExitStatus::Conflict => 4,

@@ -1,7 +1,7 @@
 //! Asks the databases of several profiles at the same time.
 //!
-//! Each database gets a thread with a [`Context`] of its own, so a command runs there as it does alone, except that its
-//! console only keeps a transcript. A database that fails is remembered and named at the end. It hides no other.
+//! Each database gets its own thread and [`Context`], so a command runs as usual, except that its console only keeps a
+//! transcript. A database that fails is named at the end, and does not affect the answers of the others.
 
 mod change;
 mod look;
@@ -32,7 +32,7 @@ pub struct Fleet<'a> {
     members: Vec<Member>,
     /// The layout that the commands in the threads see.
     layout: Layout,
-    /// Their standard input.
+    /// The standard input that each of those commands reads.
     input: Vec<u8>,
 }
 
@@ -118,7 +118,7 @@ impl<'a> Fleet<'a> {
                 }
             }
         });
-        // With the latest of the servers' clocks, nothing that has happened appears to lie ahead.
+        // Use the latest of the servers' clocks, so that no past time appears to be in the future.
         console.layout_mut().now = latest.unwrap_or(layout.now);
         answers
     }
@@ -158,7 +158,7 @@ impl<'a> Fleet<'a> {
     }
 
     pub fn emit_recorded(&mut self, mut report: Recorded, summary: Summary) -> Result<()> {
-        // "Nothing found" would not be true.
+        // If no database answered, "Nothing found" would be misleading.
         if self.nobody_answered() && self.console.layout().is_for_people() {
             return Ok(());
         }
@@ -167,7 +167,7 @@ impl<'a> Fleet<'a> {
         self.console.emit_recorded(report)
     }
 
-    /// Prints the notes and warnings of the databases. What several of them say is said once.
+    /// Prints the notes and warnings of the databases. A text that several of them have is printed once.
     pub fn pass_on_remarks(&mut self) {
         let remarks = self.members.iter_mut().flat_map(|Member { profile, transcript, .. }| {
             transcript.remarks.drain(..).map(|remark| (profile.as_str(), remark))
@@ -180,7 +180,8 @@ impl<'a> Fleet<'a> {
         }
     }
 
-    /// Names the databases that did not answer, last of all, where it is seen. Returns the exit code of the run.
+    /// Names the databases that did not answer, at the very end so that the user sees it. Returns the exit code of the
+    /// run.
     pub fn conclude(mut self, status: ExitStatus) -> ExitStatus {
         self.pass_on_remarks();
         let failures = self
@@ -232,7 +233,7 @@ fn grouped<'p, T: PartialEq>(values: impl Iterator<Item = (&'p str, T)>) -> Vec<
     groups
 }
 
-/// The line above what one database says to people.
+/// The heading above the output of one database.
 fn heading(profile: &str) -> String {
     format!("[{}]\n", crate::domain::tools::text::escape_terminal(profile))
 }

@@ -1,4 +1,4 @@
-//! The first page, with the commands of an incident, and the list of all commands.
+//! The first help page, which has the commands for an incident, and the list of all commands.
 
 use clap::{Arg, Command};
 

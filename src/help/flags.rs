@@ -10,10 +10,10 @@ use crate::view::wrap;
 const COLUMN: usize = 26;
 /// A command with at most this many flags shows all of them.
 const FEW: usize = 8;
-/// The flags of changes that everybody needs.
+/// Short help always shows these flags of a change.
 const BASIC_CHANGE_FLAGS: [&str; 3] = ["reason", "dry_run", "yes"];
 
-/// The arguments and flags that are the command's own.
+/// The command's visible arguments and flags, without the global ones.
 pub(super) fn own(command: &Command) -> Vec<&Arg> {
     let own = |arg: &&Arg| !arg.is_global_set() && !arg.is_hide_set() && !is_of_clap(arg);
     command.get_arguments().filter(own).collect()
@@ -69,7 +69,7 @@ pub(super) fn table(lines: &[(String, String)]) -> String {
     text
 }
 
-/// `-w, --warning RANGE`, `[ID]..`.
+/// Formats a flag or an argument, such as `-w, --warning RANGE` or `[ID]..`.
 fn name(arg: &Arg) -> String {
     let value = || {
         let names = arg.get_value_names().unwrap_or_default();

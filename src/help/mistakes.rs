@@ -107,7 +107,7 @@ fn texts(error: &clap::Error, kind: ContextKind) -> Vec<String> {
     }
 }
 
-/// `--reason <TEXT>` as help writes it: `--reason TEXT`.
+/// Turns `--reason <TEXT>` into `--reason TEXT`, as the help pages write it.
 fn plain(argument: &str) -> String {
     argument.replace(['<', '>'], "").replace("...", "..")
 }

@@ -1,6 +1,7 @@
-//! Help: a first page with the commands of an incident, a short page of each command for `-h`, and a long one for `--help`.
+//! The help pages: a first page with the commands for an incident, and for each command a short page (`-h`) and a long
+//! one (`--help`).
 //!
-//! Made from the definition of the command line and from `examples.txt`. Knows neither commands nor the database.
+//! They are built from the clap definitions and `examples.txt`. This module uses neither the commands nor the database.
 
 mod examples;
 mod first;
@@ -31,7 +32,7 @@ pub struct Help {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Length {
-    /// What it does, examples, and the flags that people use.
+    /// Only the summary, a few examples, and the everyday flags.
     Short,
     Long,
 }

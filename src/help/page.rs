@@ -29,7 +29,7 @@ pub(super) fn page(command: &mut Command, length: Length) -> String {
     let mut shown_of = Vec::new();
     let examples: String = examples()
         .filter(|example| match is_noun {
-            // A noun shows the first examples of its first subcommands.
+            // A command with subcommands shows the first example of each, up to two in all.
             true => {
                 let below = example.command.strip_prefix(path).is_some_and(|below| below.starts_with(' '));
                 let is_first = !shown_of.contains(&example.command);

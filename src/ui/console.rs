@@ -1,4 +1,4 @@
-//! The console: reports on standard output, notes on standard error, in the style that fits.
+//! The console, which prints reports on standard output and notes on standard error.
 
 use std::error::Error as _;
 use std::io::{self, Read, Write};
@@ -29,12 +29,12 @@ pub struct Console {
     colour_notes: bool,
     /// The progress bar below the notes.
     drawn: ProgressBar,
-    /// If present, it gets everything, and nothing is printed.
+    /// If this is set, all output is kept here instead of being printed.
     transcript: Option<Transcript>,
 }
 
 impl Console {
-    /// A console over `streams`. `quiet` leaves out notes that are not warnings.
+    /// `quiet` leaves out notes, but not warnings or errors.
     pub fn new(streams: Streams, layout: Layout, quiet: bool, colour_notes: bool) -> Self {
         Self {
             stdin: streams.stdin,
@@ -80,7 +80,7 @@ impl Console {
         &mut self.layout
     }
 
-    /// Whether a person can be asked: both ends are a terminal and the output is for people.
+    /// Whether a person can be asked: standard input and standard error are terminals, and the format is a table.
     pub fn interactive(&self) -> bool {
         self.stdin_is_terminal && self.stderr_is_terminal && self.layout.format == crate::view::Format::Table
     }
@@ -226,7 +226,7 @@ pub fn output_failure(error: io::Error) -> Error {
     Error::new(ExitStatus::Output, "could not write the output").because(error)
 }
 
-/// Whether the error is a closed pipe, about which nothing is printed.
+/// Whether the error is a closed pipe, which is not reported.
 pub fn is_closed_pipe(error: &Error) -> bool {
     error.status() == ExitStatus::Output
         && error

@@ -61,7 +61,7 @@ impl Destination {
             Ok(()) => Ok(()),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => Err(taken(&self.path)),
             Err(_) if self.path.symlink_metadata().is_ok() => Err(taken(&self.path)),
-            // A file system without links.
+            // The file system has no hard links.
             Err(_) => {
                 fs::rename(&self.temporary, &self.path).map_err(fail)?;
                 self.kept = true;

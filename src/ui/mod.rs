@@ -1,4 +1,4 @@
-//! The terminal: streams, notes, prompts, and where reports go. The only place that prints.
+//! The terminal and output files: streams, notes, prompts and progress. Only this module prints.
 
 mod console;
 mod destination;

@@ -83,7 +83,7 @@ impl Screen {
         (usize::from(columns).max(1), usize::from(rows).max(1))
     }
 
-    /// Shows these lines from the top, each cut to the width; those beyond the last row are left out.
+    /// Draws the lines from the top of the screen. What does not fit its width or height is cut off.
     pub fn draw(&mut self, lines: &[Line]) -> Result<()> {
         let (columns, rows) = self.size();
         let mut out = io::BufWriter::new(io::stdout());
@@ -138,7 +138,7 @@ fn meaning(key: KeyEvent) -> Key {
 impl Drop for Screen {
     fn drop(&mut self) {
         leave();
-        // While a panic unwinds its hook cannot be changed.
+        // The panic hook cannot be changed during a panic.
         if !std::thread::panicking() {
             let previous_hook = Arc::clone(&self.previous_hook);
             std::panic::set_hook(Box::new(move |info| previous_hook(info)));

@@ -1,4 +1,4 @@
-//! Standard streams, injected so that tests can run a command in their own process.
+//! The standard streams, and whether they are terminals. A recording console replaces them with streams in memory.
 
 use std::io::{self, IsTerminal, Read, Write};
 

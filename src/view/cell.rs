@@ -10,7 +10,7 @@ use uuid::Uuid;
 use super::column::{Column, Field, Fields};
 use crate::domain::tools::instant::Instant;
 
-/// Rows inside a cell, with the columns they follow.
+/// Nested rows inside a cell, with their columns.
 #[derive(Clone, Debug)]
 pub struct Rows {
     pub(super) columns: Vec<Column>,
@@ -50,7 +50,7 @@ pub enum Cell {
     Id(Uuid),
     /// A point in time; relative in a table.
     Time(Instant),
-    /// A span of time, as humantime.
+    /// A duration, such as `4m 30s`.
     Span(Duration),
     /// JSON, laid out over several lines where there is room.
     Json(Value),

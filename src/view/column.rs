@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::cell::Cell;
 
-/// One field of a kind: a key in machine formats, a column of the table.
+/// One field of a report. It is a key in machine formats and a column in a table.
 #[derive(Clone, Copy, Debug)]
 pub struct Column {
     /// Name in JSON, csv and `--columns`; the table's heading is the same in upper case.
@@ -71,7 +71,7 @@ impl Column {
         Field { column: self, cell }
     }
 
-    /// Declares that its cells need data that is fetched only on demand.
+    /// Declares that the column's cells need an extra lookup.
     #[must_use]
     pub const fn needs(self, lookup: Lookup) -> Self {
         Self { lookup: Some(lookup), ..self }

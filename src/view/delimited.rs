@@ -31,7 +31,7 @@ fn harmless(cell: &Cell) -> String {
     format!("'{text}")
 }
 
-/// The id alone on its line; nothing when the row has none.
+/// Writes the id on its own line, or nothing if the row has no id.
 pub fn id(out: &mut dyn Write, cell: &Cell) -> io::Result<()> {
     match json::plain(cell) {
         text if text.is_empty() => Ok(()),

@@ -9,7 +9,7 @@ pub enum Behaviour {
     Counter,
 }
 
-/// Samples of one name.
+/// A metric. Its samples share the name and differ in their labels.
 #[derive(Debug)]
 pub struct Family {
     /// The name, with the unit at its end.
@@ -31,14 +31,14 @@ impl Family {
 /// Label names are ours, but values are untrusted.
 pub type Labels<'l> = &'l [(&'static str, &'l str)];
 
-/// The samples of these families, in the order of the families.
+/// The samples of a fixed list of families. They are printed in the order of that list.
 #[derive(Debug)]
 pub struct Exposition {
     families: &'static [Family],
     samples: Vec<String>,
     /// Labels of every sample, as text.
     common: Vec<String>,
-    /// Lines for people, above the samples.
+    /// Comment lines that are printed above the samples.
     pub comments: Vec<String>,
 }
 
@@ -64,7 +64,7 @@ impl Exposition {
         Self { common: written(labels).collect(), ..self }
     }
 
-    /// Adds a sample. Unknown values get no sample.
+    /// Adds a sample. Do not call this for a value that is unknown, so that the sample is missing instead of wrong.
     pub fn add(&mut self, family: &'static str, labels: Labels<'_>, value: f64) {
         let place = self.families.iter().position(|known| known.name == family);
         debug_assert!(place.is_some(), "no family is called {family}");

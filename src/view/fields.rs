@@ -1,11 +1,11 @@
-//! The documentation of every kind, made from the kinds themselves so that the two cannot differ.
+//! Generates the documentation of the reports from their definitions, so that the two cannot differ.
 
 use std::fmt::Write;
 
 use super::column::Column;
 use super::kind::Outline;
 
-/// docs/fields.md: each kind with its version and fields.
+/// The text of docs/fields.md, which has the version and the fields of each kind.
 pub fn markdown(kinds: &[Outline]) -> String {
     let mut text = String::from(PREFACE);
     for kind in kinds {

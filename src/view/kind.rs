@@ -9,9 +9,9 @@ use super::json;
 /// How a report is laid out as a table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shape {
-    /// One line a row.
+    /// One line for each row.
     List,
-    /// One block a row: `key  value` lines, nested rows as tables below.
+    /// One block of `key  value` lines for each row. Nested rows follow as tables.
     Record,
     /// Like `Record`, but a healthy row shows only a few columns.
     Report(&'static Brief),

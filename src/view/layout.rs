@@ -28,7 +28,7 @@ pub enum Format {
 #[derive(Clone, Debug)]
 pub struct Layout {
     pub format: Format,
-    /// The columns asked for with `--columns`, in that order; all defaults when `None`.
+    /// The columns of `--columns`, in that order. `None` means the default columns.
     pub columns: Option<Vec<String>>,
     /// Show wide columns, whole texts and absolute times in tables.
     pub wide: bool,
@@ -43,7 +43,7 @@ pub struct Layout {
     pub local: bool,
     /// Whether the read covers several services.
     pub several_services: bool,
-    /// What relative times are relative to.
+    /// The current time, for relative times such as `5m ago`.
     pub now: Instant,
 }
 

@@ -1,6 +1,6 @@
 //! What a report looks like: kinds and their columns, cells, and one writer per output format.
 //!
-//! Knows domain values, not where they come from (no store) nor where they go (a `Write`).
+//! This module uses domain values, but not the store. It writes to any `Write`.
 
 mod cell;
 mod column;

@@ -10,7 +10,7 @@ use crate::domain::tools::cursor::Cursor;
 pub struct Recorded {
     pub outline: Outline,
     pub(super) rows: Vec<Vec<Cell>>,
-    /// The place of each row. Empty unless the report is a list with pages.
+    /// The sort position of each row. Empty unless the report is a list with pages.
     pub(super) places: Vec<Cursor>,
     pub(super) compare: fn(&Cursor, &Cursor) -> Ordering,
     pub page: Option<Page>,
@@ -32,7 +32,7 @@ impl Recorded {
         Self { rows: rows.iter().map(cells).collect(), ..Self::new(kind.outline()) }
     }
 
-    /// A report of rows that know their profile.
+    /// Builds a merged report from rows that each name their profile.
     pub fn by_profile<R>(kind: &Kind<R>, rows: &[R], profile: fn(&R) -> Option<&str>) -> Self {
         let part =
             |row| (profile(row).unwrap_or_default().to_owned(), Self::of(kind, std::slice::from_ref(row)));

@@ -23,7 +23,7 @@ const TEXT_LINES: usize = 60;
 /// Width of a full bar, in terminal columns.
 const BAR: usize = 24;
 
-/// Writes the rows as the kind's shape says; an empty list as a sentence.
+/// Writes the rows in the shape of their kind. An empty list becomes a sentence.
 pub fn write(
     out: &mut dyn Write,
     kind: &Outline,
@@ -56,7 +56,7 @@ fn nothing(kind: &Outline) -> String {
     }
 }
 
-/// The visible columns of one record: all, unless the row is to be brief.
+/// The columns to show for one record. That is all visible ones, unless the row is abbreviated.
 fn shown(kind: &Outline, visible: &[usize], row: &[Cell], layout: &Layout) -> Vec<usize> {
     let Shape::Report(brief) = kind.shape else { return visible.to_vec() };
     let deciding_column = kind.position(brief.by);
@@ -409,7 +409,7 @@ fn point(time: Instant, layout: &Layout) -> String {
     }
 }
 
-/// `service in 5m`, `service now`, `held`.
+/// Formats a status with its time, such as `service in 5m`, `service now` or `held`.
 fn word_at(word: WordAt, layout: &Layout) -> String {
     match word.at {
         None => word.shown.to_owned(),
@@ -421,7 +421,7 @@ fn word_at(word: WordAt, layout: &Layout) -> String {
 /// A bar in eighths of a column, so that small shares still differ.
 fn bar(share: f64) -> String {
     const EIGHTHS: [&str; 8] = ["", "▏", "▎", "▍", "▌", "▋", "▊", "▉"];
-    // Between 0 and 8 * BAR, so neither the sign nor the size can be lost.
+    // The value is between 0 and 8 * BAR, so the cast is safe.
     let eighths = (share.clamp(0.0, 1.0) * (BAR * 8) as f64).ceil() as usize;
     format!("{}{}", "█".repeat(eighths / 8), EIGHTHS[eighths % 8])
 }

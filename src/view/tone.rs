@@ -65,7 +65,8 @@ impl Tone {
         format!("{style}{text}{style:#}")
     }
 
-    /// Colours a table cell. Escape codes in the text would break the table's width calculation.
+    /// Colours a table cell through its style, because escape codes in the text would break the table's width
+    /// calculation.
     pub fn cell(self, text: String) -> comfy_table::Cell {
         let cell = comfy_table::Cell::new(text);
         match self {

@@ -1,4 +1,4 @@
-//! The writer: rows in, one format out. Machine formats are written row by row.
+//! Writes the rows of a report in the chosen format. Machine formats are written row by row.
 
 use std::io::{self, Write};
 
@@ -32,7 +32,7 @@ pub struct Writer<'a> {
     /// Rows kept back because a table needs its widths first.
     kept: Vec<Vec<Cell>>,
     written: u64,
-    /// If present, it gets the report, and nothing is written.
+    /// If this is set, the report is kept here instead of being written.
     recorded: Option<&'a mut Recorded>,
 }
 
@@ -47,7 +47,7 @@ impl<'a> Writer<'a> {
         Self { recorded: Some(slot.insert(Recorded::new(self.shown.outline.clone()))), ..self }
     }
 
-    /// States the place of the next row in its list, by which recorded lists are merged.
+    /// Records the sort position of the next row, which is needed to merge recorded lists.
     pub fn place<K: Position>(&mut self, key: &K, service: &str) {
         if let Some(recorded) = &mut self.recorded {
             recorded.places.push(Cursor::encode(key, service));

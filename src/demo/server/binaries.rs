@@ -8,7 +8,7 @@ use crate::error::{Error, ExitStatus, Result};
 /// If set, only this folder is searched.
 const BIN_VARIABLE: &str = "WHIZBANG_PG_BIN";
 
-/// The major versions that this program supports, newest first: the order of preference.
+/// The supported major versions, in order of preference.
 const MAJORS: [u32; 6] = [19, 18, 17, 16, 15, 14];
 
 /// The folder that holds `postgres`, `initdb` and usually `psql`.
@@ -28,8 +28,8 @@ impl Binaries {
         })
     }
 
-    /// Searches `PATH` and the usual package folders, newest version first. If `WHIZBANG_PG_BIN` is set, the programs
-    /// must be there.
+    /// Searches `PATH` first, and then the usual package folders, newest version first. If `WHIZBANG_PG_BIN` is set,
+    /// the programs must be there.
     pub fn look() -> Result<Option<Self>> {
         let Some(folder) = env::var_os(BIN_VARIABLE).filter(|value| !value.is_empty()) else {
             let path = env::var_os("PATH").unwrap_or_default();
@@ -66,7 +66,7 @@ impl Binaries {
     }
 }
 
-/// Debian, PGDG on Red Hat, Alpine, Homebrew (ARM, Intel, Linux).
+/// The package folders of Debian, PGDG on Red Hat, Alpine, and Homebrew (ARM, Intel, Linux).
 fn package_folders() -> impl Iterator<Item = PathBuf> {
     MAJORS.into_iter().flat_map(|major| {
         [

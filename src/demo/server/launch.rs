@@ -1,4 +1,4 @@
-//! Runs the server programs: `initdb`, and `postgres` until it is ready. Knows folders and processes, no database.
+//! Runs `initdb` and starts `postgres`. This module deals with folders and processes, and never connects to a database.
 
 use std::fs::{self, File};
 use std::net::{Ipv4Addr, TcpListener};
@@ -14,7 +14,7 @@ use super::pid_file::PidFile;
 use super::{Listen, POLL, SUPERUSER, ServerSpec, data_dir, folder_error, log_file};
 use crate::error::{Error, ExitStatus, Result};
 
-/// Longest wait for a start: recovery after a crash on a busy machine takes some seconds.
+/// The time limit for a start. Recovery after a crash takes some seconds on a busy machine.
 const START_LIMIT: Duration = Duration::from_secs(60);
 /// The number in the socket's name when TCP is off.
 const SOCKET_PORT: u16 = 5432;
@@ -110,7 +110,7 @@ fn attempt(
         }
         thread::sleep(POLL);
     }
-    // Best effort: it ended already, or is too slow to be waited for.
+    // The server has either ended already or is too slow, so errors do not matter here.
     let _ = child.kill();
     let _ = child.wait();
     Err(Error::new(ExitStatus::Unavailable, "the PostgreSQL server did not start")

@@ -13,7 +13,7 @@ CREATE FUNCTION pg_temp.pick(seed text, below integer) RETURNS integer LANGUAGE 
     SELECT (('x' || substr(md5(seed), 1, 7))::bit(28)::integer) % below
 $$;
 
--- A message as it travels (facts §3.6): `p` is its payload, and its one hop says when it was sent, where to and for whom.
+-- The envelope of a message (facts §3.6). `p` is the payload. The one hop has the time, the topic and the tenant.
 CREATE FUNCTION pg_temp.envelope(id uuid, payload jsonb, sender uuid, sequence bigint, sent_at timestamptz, topic text, stream uuid,
                                  scope jsonb) RETURNS jsonb LANGUAGE sql IMMUTABLE AS $$
     SELECT jsonb_build_object('id', id, 'p', payload, 'sid', sender, 'sseq', sequence, 'pri', 150, 'h', jsonb_build_array(
@@ -32,7 +32,7 @@ CREATE FUNCTION pg_temp.complete_inbox() RETURNS void LANGUAGE sql AS $$
     FROM wh_inbox AS i WHERE NOT EXISTS (SELECT FROM wh_inbox_state AS s WHERE s.message_id = i.message_id)
 $$;
 
--- What the service reports for a failure reason (facts §2), about the order or file `what`.
+-- The error text that the service reports for a failure reason (facts §2). `what` names the order or file.
 CREATE FUNCTION pg_temp.failure(reason integer, what text) RETURNS text LANGUAGE sql IMMUTABLE AS $$
     SELECT CASE reason
     WHEN 0 THEN NULL

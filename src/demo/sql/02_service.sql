@@ -1,5 +1,5 @@
--- The service `orders`: two instances that are up, a third that vanished,
--- who listens to what, and one schedule that must not fire twice.
+-- The service `orders`: two live instances and a third that vanished, the events that each projection handles, and one
+-- schedule that must not fire twice.
 
 UPDATE wh_service_config
 SET service_id = pg_temp.id_at('2026-01-12 09:00+00', 'service'), service_name = 'orders';

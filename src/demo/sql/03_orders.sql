@@ -1,6 +1,6 @@
--- 200 orders, a stream each, with twelve events in the event store. Orders 1 to 172 came in during the last
--- hour, when the broker began to throttle, except the last fourteen, which came in before and whose last messages
--- died minutes ago. The others are older and are known by their dead letters.
+-- 200 orders, each with its own stream and twelve events in the event store. Orders 1 to 158 came in during the last
+-- hour, when the broker began to throttle. Orders 159 to 172 came in earlier, and twelve of them have a message that
+-- died minutes ago. The rest are older, and have no work rows left.
 
 CREATE TEMP TABLE orders ON COMMIT DROP AS
 SELECT n, placed_at, pg_temp.id_at(placed_at, 'order ' || n) AS stream_id, 'SO-2026-' || 104000 + n AS order_number,

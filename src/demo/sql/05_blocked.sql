@@ -1,6 +1,7 @@
--- What went wrong. Each of these streams has rows that wait behind one that fails.
+-- Rows that fail or are stuck. In the outbox and the projections, later rows of the stream wait behind them.
 
--- Retrying: the broker times out, and the row waits for its next try. The rows before it went out.
+-- Retrying: the row failed, mostly on a timeout or throttling, and waits for its next try. The rows before it were
+-- published.
 CREATE TEMP TABLE retrying ON COMMIT DROP AS
 SELECT e.n, e.event_id, e.stream_id, e.at, e.order_number, attempts, since, reason
 FROM events AS e JOIN (VALUES (77, 4, 9, interval '15 seconds', 2), (12, 6, 6, interval '40 seconds', 2),
@@ -43,13 +44,14 @@ FROM wh_outbox WHERE destination = 'shop.payouts' AND attempts = 1;
 INSERT INTO wh_active_streams (stream_id, partition_number, assigned_instance_id)
 SELECT stream_id, compute_partition(stream_id), (SELECT instance_id FROM instance WHERE name = 'a') FROM wh_schedules;
 
--- A projection item that the vanished instance took for an hour, thirteen minutes ago.
+-- The vanished instance leased a projection item thirteen minutes ago, for an hour.
 UPDATE wh_perspective_events AS w
 SET instance_id = i.instance_id, claimed_at = now() - interval '13 minutes', lease_expiry = now() + interval '47 minutes', attempts = 1
 FROM events AS e, instance AS i
 WHERE w.event_id = e.event_id AND w.perspective_name = 'OrderSummaryProjection' AND e.n = 121 AND e.v = 8 AND i.name = 'vanished';
 
--- Failing inbox rows, which block nothing. Most retry, six are at the cap, and three passed it silently.
+-- Failing inbox rows, which block nothing. Most retry, six are at or past the cap, and three passed it without
+-- reporting an error.
 UPDATE wh_inbox_state AS w SET attempts = CASE WHEN a.n % 28 = 5 THEN 10 + a.n % 5 ELSE 1 + a.n % 6 END
 FROM arrival AS a WHERE w.message_id = a.message_id AND a.j = 3 AND (a.n % 28 = 5 OR a.n % 3 = 0);
 SELECT process_inbox_failures(

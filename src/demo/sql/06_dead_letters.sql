@@ -1,5 +1,5 @@
--- Forty dead letters, of every failure reason. The newest twelve died minutes ago and are the last message of
--- their stream or belong to an inbox, so that a replay of them puts nothing out of order.
+-- Forty dead letters, which cover every failure reason. The newest twelve died minutes ago. Each of those is the last
+-- message of its stream or an inbox message, so replaying it puts nothing out of order.
 
 CREATE TEMP TABLE death ON COMMIT DROP AS
 SELECT n, source_table, reason, attempts, 'orders-1.42.0+8c1f2e7' AS generation, now() - n_ago * interval '97 seconds' - interval '1 minute' AS at
@@ -59,7 +59,7 @@ UPDATE wh_inbox_state AS w SET attempts = d.attempts, error = pg_temp.failure(CA
 FROM death AS d WHERE w.message_id = d.message_id;
 UPDATE wh_perspective_events AS w SET attempts = d.attempts FROM death AS d WHERE w.event_work_id = d.message_id;
 
--- The publisher reports its last error itself; for the inbox the function adds the row's own.
+-- The publisher passes its last error itself. For an inbox row, the service's function adds the row's own error.
 CREATE FUNCTION pg_temp.die(d death) RETURNS void LANGUAGE plpgsql AS $$
 BEGIN
     IF d.source_table = 'broker' THEN
@@ -88,7 +88,7 @@ SELECT CASE WHEN d.reason IN (3, 4, 7) OR (d.n > 172 AND d.reason NOT IN (1, 2, 
                      WHEN 5 THEN interval '6 hours' WHEN 8 THEN interval '30 minutes' ELSE interval '1 hour' END) END
 FROM death AS d;
 
--- Recovered by the service, which then handled them; one of these died a second time.
+-- The service recovered three dead letters. Two of their messages were published, and the third died a second time.
 UPDATE wh_dead_letters AS l SET recovery_status = 0, recovery_attempts = 0
 FROM death AS d WHERE l.dead_letter_id = d.dead_letter_id AND d.n IN (197, 198, 199);
 SELECT recover_dead_letter(dead_letter_id) FROM death WHERE n IN (198, 199);
@@ -110,7 +110,8 @@ SELECT pg_temp.die(d), mark_dead_letter_holding(d.dead_letter_id) FROM death AS 
 UPDATE wh_dead_letters AS l SET recovery_status = 4, operator_disposition = 3, operator_actor = 'tomas'
 FROM death AS d WHERE l.dead_letter_id = d.dead_letter_id AND d.n = 197 AND l.operator_disposition = 2;
 
--- The other two were probes of a canary campaign. It passed, so the rest held for the same error may follow.
+-- The two recovered dead letters were the probes of a canary campaign. It passed, so the others that are held for the
+-- same error may follow.
 INSERT INTO wh_dlq_probe_campaigns (fingerprint, generation, started_at, probe_ids, verdict, probes_succeeded, verdict_at, wave, wave_started_at)
 SELECT error_fingerprint, 'orders-1.42.0+8c1f2e7', now() - interval '52 minutes', array_agg(dead_letter_id), 1, count(*),
        now() - interval '21 minutes', 1, now() - interval '21 minutes'

@@ -1,5 +1,6 @@
--- Five hundred checkouts of the last seventeen hours, each a saga: reserve the stock, capture the payment, ship the parcel.
--- Whizbang has no tables for sagas. These are the service's own and, to have them in one place, those of its participants.
+-- Five hundred checkouts of the last seventeen hours. Each is a saga: reserve the stock, capture the payment, ship the
+-- parcel. Whizbang has no tables for sagas, so these belong to the service. The tables of its participants are here
+-- too, to keep the demo in one database.
 
 CREATE TABLE checkouts (
     checkout_id uuid PRIMARY KEY, state text NOT NULL, version integer NOT NULL, total numeric(12, 2) NOT NULL, currency text NOT NULL,

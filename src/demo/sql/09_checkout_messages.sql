@@ -1,4 +1,4 @@
--- The messages of the checkouts. A checkout is a stream; those that went well have left nothing but events.
+-- The messages of the checkouts. Each checkout is a stream. Those that succeeded have only events left.
 
 INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type, version, created_at, commit_sequence, origin_service_id)
 SELECT pg_temp.id_at(at, format('checkout event %s %s', n, ordinal)), checkout_id, checkout_id, 'Shop.Checkout.Checkout',
@@ -51,7 +51,7 @@ SELECT message_id, sent_at, 1 FROM unsettled WHERE source_table = 'wh_inbox';
 INSERT INTO wh_active_streams (stream_id, partition_number, assigned_instance_id)
 SELECT checkout_id, compute_partition(checkout_id), (SELECT instance_id FROM instance WHERE name = 'b') FROM unsettled WHERE dies_after IS NULL;
 
--- Some are tried again, inside their budget.
+-- Some failed but have attempts left, so they are tried again.
 SELECT process_outbox_failures(jsonb_agg(jsonb_build_object('MessageId', message_id, 'CompletedStatus', 1, 'FailureReason', reason,
                                                             'Error', pg_temp.failure(reason, ''))), now() - interval '30 seconds')
 FROM unsettled WHERE source_table = 'wh_outbox' AND attempts > 0 AND dies_after IS NULL;
@@ -59,7 +59,7 @@ SELECT process_inbox_failures(jsonb_agg(jsonb_build_object('MessageId', message_
                                                            'Error', pg_temp.failure(reason, checkout_id || ', 4'))), now() - interval '50 seconds')
 FROM unsettled WHERE source_table = 'wh_inbox' AND dies_after IS NULL;
 
--- The others died, and wait for somebody.
+-- The others are dead letters that wait for a person.
 SELECT move_to_dead_letters(pg_temp.id_at(sent_at + dies_after, 'death of checkout ' || n), source_table, message_id, reason,
            CASE course WHEN 'refund dead' THEN 'Shop.Payments.Client.RefundException: 500 Internal Server Error from https://payments.internal/v2/refunds: no refund account is configured
    at Shop.Payments.Client.RefundClient.SendAsync(HttpRequestMessage request) in /src/Payments.Client/RefundClient.cs:line 97'

@@ -1,5 +1,5 @@
--- What the instances of the service would do: say that they live. A session of the server runs this until the server stops.
--- Rows that somebody else has locked wait for the next beat, so that it is in nobody's way.
+-- Renews the heartbeats, as the service's instances would. One session runs this until the server stops. It skips
+-- locked rows until the next round, so that it never waits for another session.
 DO $$ BEGIN
     LOOP
         UPDATE orders.wh_service_instances SET last_heartbeat_at = clock_timestamp()
