@@ -1,10 +1,10 @@
-//! The sources themselves: which module may know which, who prints, where SQL is.
+//! Checks the source code: which modules may use which, which may print, and where SQL is kept.
 
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// What each module may name of the crate besides itself, from the ground up: a tower. `error` is for all.
+/// The other modules that each module may use, lowest layer first. Every module may use `error`.
 const MAY_KNOW: [(&str, &[&str]); 18] = [
     ("domain", &[]),
     ("error", &[]),
@@ -38,7 +38,7 @@ const MAY_KNOW: [(&str, &[&str]); 18] = [
     ),
 ];
 
-/// The modules of `store` that know where to connect to.
+/// The only modules of `store` that may use `settings`.
 const KNOW_SETTINGS: [&str; 6] = [
     "store/postgres/cancel",
     "store/postgres/connect",
@@ -48,13 +48,13 @@ const KNOW_SETTINGS: [&str; 6] = [
     "store/service/choice",
 ];
 
-/// The rooms of `store`, each of which may know those before it.
+/// The layers of `store`. Each may use those before it.
 const ROOMS: [&str; 3] = ["postgres", "service", "record"];
 
 struct Source {
-    /// Below src, without the extension.
+    /// The path below `src`, without the extension.
     name: String,
-    /// Lines that are no comments.
+    /// The text without comment lines.
     code: String,
 }
 
@@ -114,7 +114,7 @@ fn dependencies_point_one_way() {
             assert!(["lib", "main"].contains(&module), "{module} is in no layer: add it to MAY_KNOW");
             continue;
         };
-        // A unit test may compare with what its module must not know.
+        // A unit test may use modules that the code under test must not use.
         let tests = source.code.find("#[cfg(test)]").unwrap_or(source.code.len());
         for named in named_modules(&source.code[..tests]) {
             if named != module && named != "error" && !allowed.contains(&named) {
@@ -160,7 +160,7 @@ fn the_rooms_of_the_store_are_a_tower() {
     assert_eq!(wrong, Vec::<String>::new());
 }
 
-/// The statements that change rows of the service's tables, whatever the table.
+/// The only statements that change rows in the service's tables.
 const CHANGES: [&str; 4] = [
     "service/writes/rows/give.sql",
     "service/writes/rows/put_in.sql",
@@ -168,12 +168,13 @@ const CHANGES: [&str; 4] = [
     "service/writes/rows/remove.sql",
 ];
 
-/// The statements that lock rows of the service's tables, for which a role needs the same rights.
+/// The only statements that lock rows in the service's tables. Locking needs the same privileges as changing.
 const LOCKS: [&str; 3] =
     ["service/writes/replay/lock.sql", "service/writes/rows/lock.sql", "service/writes/rows/lock_inbox.sql"];
 
-/// They could be functions of our schema, which a role calls that may not change the tables itself: so they know ids and values, and
-/// no records of ours. Those of the service's functions that change something are called in the same way.
+/// These statements use only ids and values, and none of our records. That way they could become functions in our
+/// schema, for a role that may not change the tables itself. The same rule applies to statements that call a function
+/// of the service that changes rows.
 #[test]
 fn few_statements_change_the_services_tables_by_ids_and_values_alone() {
     let folder = root().join("store");
@@ -208,7 +209,7 @@ fn few_statements_change_the_services_tables_by_ids_and_values_alone() {
     assert_eq!(changed_tables("SELECT FROM wh_inbox AS d FOR UPDATE OF d"), Vec::<&str>::new());
 }
 
-/// The tables of the service that a statement changes; a mark stands for any.
+/// The service's tables that a statement changes. The placeholder `{table}` counts as one.
 fn changed_tables(sql: &str) -> Vec<&str> {
     let code = sql.lines().filter(|line| !line.starts_with("--"));
     let words: Vec<&str> = code.flat_map(str::split_whitespace).filter(|word| *word != "ONLY").collect();
@@ -249,7 +250,7 @@ fn only_the_terminal_layer_prints() {
     let words = ["println!", "eprintln!", "print!(", "dbg!", "io::stdout()", "io::stderr()", "process::exit"];
     for source in sources() {
         for word in words {
-            // A package manager writes to where our notes go.
+            // The package manager's output is redirected to standard error.
             let hands_over = source.name == "demo/packages" && word == "io::stderr()";
             let allowed = source.module() == "ui" && word.starts_with("io::") || hands_over;
             assert!(allowed || !source.code.contains(word), "{} has {word}", source.name);
@@ -275,7 +276,7 @@ fn sql_stands_in_sql_files() {
     ];
     for source in sources() {
         let tests = source.code.find("#[cfg(test)]").unwrap_or(source.code.len());
-        // What joins files of SQL to one statement is none by itself.
+        // This fragment only joins SQL files into one statement, so it does not count.
         let code = &source.code[..tests].replace("\"WITH known AS (\"", "");
         if source.module() == "demo" || printed.iter().any(|name| source.name.starts_with(name)) {
             continue;
@@ -295,7 +296,7 @@ fn every_sql_file_is_used_and_says_what_it_needs() {
     let sql = root().join("store");
     let texts: Vec<String> =
         files(&sql, "sql").iter().map(|path| fs::read_to_string(path).unwrap()).collect();
-    // What a statement follows is put together with it by a macro.
+    // A macro includes the files that a `-- with:` line names, so their names need not be in the code.
     let followed: Vec<&str> = texts
         .iter()
         .filter_map(|text| text.lines().find_map(|line| line.strip_prefix("-- with: ")))
@@ -305,7 +306,7 @@ fn every_sql_file_is_used_and_says_what_it_needs() {
     for (path, text) in files(&sql, "sql").iter().zip(&texts) {
         let name = path.strip_prefix(&sql).unwrap().to_str().unwrap();
         let is_named = code.contains(&format!("\"{name}\""));
-        // Those of `shapes/` are named without folder and ending where one of several is chosen.
+        // Where the code chooses among files of `shapes/`, it names them without folder and extension.
         let shape = name.strip_prefix("service/shapes/").and_then(|name| name.strip_suffix(".sql"));
         let is_shape = shape.is_some_and(|shape| code.contains(&format!("\"{shape}\"")));
         if !is_named && !is_shape && !is_followed(name) {

@@ -1,6 +1,6 @@
-//! The model of a message. Whatever operators and workers do, and in any order, each message is in one place: it waits
-//! in a work table, it is a dead letter that is not recovered, or it is done. What must run at most once does not run
-//! again unless somebody allows it, and each change leaves one record.
+//! A model-based test. Whatever operators and workers do, in any order, each message is in exactly one place: it waits
+//! in a work table, it is an unrecovered dead letter, or it is done. A message that must run only once does not run
+//! again unless somebody allows it. Each change leaves one record.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -21,24 +21,24 @@ use crate::support::worker::{Step as Turn, Worker};
 
 const MESSAGES: usize = 6;
 const STREAMS: usize = 2;
-/// One more message: an occurrence of a schedule that must run at most once, with a stream of its own.
+/// The index of one extra message. It is a scheduled message that must run only once, and has its own stream.
 const OCCURRENCE: usize = MESSAGES;
-/// Random runs for each era, and steps in a run. They are few because each step is a process; every run has another
-/// seed.
+/// The number of random runs for each era, and of steps in a run. Both are small because most steps start a process.
+/// Each run has a different seed.
 const RUNS: u32 = 4;
 const STEPS: usize = 14;
 
 #[derive(Clone, Debug)]
 enum Step {
-    /// An operator's command on one message, as a dry run or for good.
+    /// An operator's command on one message, as a dry run or for real.
     Operator { verb: Verb, message: usize, overrides: bool, dry_run: bool },
-    /// An operator's command on all that a filter finds, in one transaction or in several; it may be killed at any time.
+    /// An operator's command on a whole stream, in one transaction or in several. It may be killed at any time.
     Selection { verb: Verb, stream: usize, chunk: u32, killed_after: Option<u64> },
-    /// A worker claims a table and does, fails or keeps what it gets.
+    /// A worker claims rows of a table, and then completes them, fails them or keeps their leases.
     Worker { table: WorkTable, fate: Fate },
-    /// The service's own recovery of what is due.
+    /// The service recovers the dead letters that are due.
     Recovery,
-    /// The sweep at the start of a new build of the service. Each time it is another build.
+    /// The sweep that the service runs when a new build starts. Each deploy has a new generation.
     Deploy,
 }
 
@@ -81,7 +81,7 @@ impl Verb {
         Self::RetryByService,
     ];
 
-    /// The words of the command with the overrides that it takes, except the one that lets an occurrence run again.
+    /// The command and its override flags. `--break-at-most-once` is left out on purpose.
     pub fn words(self) -> (&'static [&'static str], &'static [&'static str]) {
         match self {
             Self::Promote => (&["promote", "--generation", "g1"], &["--steal"]),
@@ -156,7 +156,7 @@ impl Model {
     }
 }
 
-/// Counts the places where a message waits or lies dead.
+/// Counts the work rows and unrecovered dead letters of a message.
 ///
 /// From era E on, a dead letter stays linked to its message while that waits in its queue again. If the message fails
 /// for good once more, the older dead letters stay beside the newest, and nothing recovers them.
@@ -250,7 +250,7 @@ async fn walk(db: &TestDatabase, steps: Vec<Step>) {
         model.check(db, &steps, number).await;
     }
     Whizbang::new(db).args(["audit", "verify"]).run().expect_status(0);
-    // The next run's worker is then the only one, and claims what is there.
+    // Remove this worker, so that the worker of the next run is the only one and can claim every row.
     worker.vanish().await;
 }
 
@@ -260,8 +260,8 @@ async fn waits_again(db: &TestDatabase) -> bool {
     db.era() >= Era::E && db.scalar(linked).await
 }
 
-/// Runs a command and checks what holds of every command: its record, and that a refusal or a dry run
-/// changed nothing.
+/// Runs a command and checks the rules for all commands: a real run leaves one record, and a refusal or a dry run
+/// changes nothing.
 async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, dry_run: bool) {
     let (words, flags) = verb.words();
     let records = || db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.audit");

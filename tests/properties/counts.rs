@@ -1,4 +1,4 @@
-//! One filter, one number: the list, the groups, the histogram and a change count the same rows for the same filter.
+//! The list, the groups, the histogram and a change must count the same rows for the same filter.
 
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
@@ -13,7 +13,7 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-// Eras that keep dead letters, the inbox or the bodies of events elsewhere than the others.
+// These eras differ in where they keep dead letters, the inbox and the bodies of events.
 on_eras!(
     [era_b B, era_c C, era_e_plus EPlus]
     dead_letters_are_counted_alike,
@@ -21,7 +21,7 @@ on_eras!(
 );
 
 const ROWS: usize = 40;
-/// Few, because each count is a process.
+/// The number is small because each count starts a process.
 const FILTERS: usize = 8;
 
 const ERRORS: [&str; 5] = [
@@ -32,7 +32,7 @@ const ERRORS: [&str; 5] = [
     "",
 ];
 
-/// The same seed in each run, so that a failure can be repeated.
+/// Draws one value. The tests pass a deterministic runner, so that a failure can be repeated.
 fn any<T>(runner: &mut TestRunner, strategy: impl Strategy<Value = T>) -> T {
     strategy.new_tree(runner).unwrap().current()
 }
@@ -48,7 +48,7 @@ fn sum(report: &Value, column: &str) -> u64 {
     rows.iter().map(|row| row[column].as_u64().unwrap_or_else(|| panic!("{column} of {row}"))).sum()
 }
 
-/// Some of `flags` and one of `one`, as the words of a command line.
+/// Picks up to two of `flags` and exactly one of `one`, and splits them into arguments.
 fn some(runner: &mut TestRunner, flags: &[&'static str], one: &[&'static str]) -> Vec<&'static str> {
     let mut chosen = any(runner, subsequence(flags.to_vec(), 0..=2));
     chosen.push(any(runner, select(one.to_vec())));

@@ -1,4 +1,5 @@
-//! What the model takes for granted: whatever a worker does, a message is in a work table, dead, or done.
+//! Checks what the model assumes of the simulated worker: after any step, a message is in a work table, is a dead
+//! letter, or is done.
 
 use crate::on_every_era;
 use crate::support::data::WorkTable;

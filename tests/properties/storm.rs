@@ -23,10 +23,10 @@ use crate::support::worker::Worker;
 const LENGTH: Duration = Duration::from_secs(4);
 /// Minimum runs per operator, even on a busy machine.
 const RUNS: usize = 10;
-/// Few, so that everybody works on the same ones. Half of them are dead letters at the beginning.
+/// There are few messages, so that everybody works on the same ones. Half of them start as dead letters.
 const MESSAGES: usize = 24;
 const STREAMS: usize = 3;
-/// The verbs. Those that move messages come more often.
+/// Verbs that move messages are repeated, so that they are picked more often.
 const VERBS: [Verb; 16] = [
     Verb::Promote,
     Verb::Promote,
@@ -95,7 +95,8 @@ async fn no_message_is_lost_or_doubled(table: WorkTable, era: Era) {
     the_record_is_what_happened(&db, &reports).await;
 }
 
-/// What operators did to a message, and its dead letters. A storm cannot be repeated, so a failure has to tell.
+/// Lists the changes to a message and its dead letters. A run cannot be repeated, so the failure message must explain
+/// what happened.
 async fn history(db: &TestDatabase, message: Uuid) -> String {
     db.scalar(&format!(
         "SELECT coalesce(string_agg(at::time || ' ' || what, E'\\n' ORDER BY at), '') FROM (
@@ -125,11 +126,11 @@ async fn messages(db: &TestDatabase, table: WorkTable) -> Vec<Uuid> {
     messages
 }
 
-/// Runs the worker until the end, and gives what it finished. A message that it finishes twice fails the test.
+/// Runs the worker until `ended`, and returns the messages that it finished. Finishing one twice fails the test.
 async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> BTreeSet<Uuid> {
     let mut dice = Dice::new();
     let mut worker = Worker::start(db).await;
-    // What it does not finish can be claimed again soon.
+    // The lease is short, so that unfinished rows can soon be claimed again.
     worker.lease = Duration::from_millis(200);
     let mut done = BTreeSet::new();
     while !ended() {
@@ -160,7 +161,7 @@ async fn work(db: &TestDatabase, table: WorkTable, ended: impl Fn() -> bool) -> 
 /// The operation id and number of done items from a run that was not killed.
 type Report = (Uuid, i64);
 
-/// Runs an operator until the end.
+/// Runs random commands until `end`, and at least until `RUNS` of them have printed a report.
 fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
     let mut dice = Dice::new();
     let mut reports = Vec::new();

@@ -1,4 +1,4 @@
-//! Plausible rows of each table, to be changed by the methods of [`Row`] where a test cares.
+//! Plausible default rows for each table. A test changes the columns that it cares about with the methods of [`Row`].
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -16,7 +16,7 @@ pub const PERSPECTIVE: &str = "OrderSummary";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WorkTable {
     Outbox,
-    /// wh_inbox, in era D with wh_inbox_state.
+    /// wh_inbox, together with wh_inbox_state from era D on.
     Inbox,
     Perspective,
 }
@@ -25,7 +25,7 @@ impl WorkTable {
     /// All three, in lock order.
     pub const ALL: [Self; 3] = [Self::Outbox, Self::Inbox, Self::Perspective];
 
-    /// Those whose dead letters this program replays: from era E on the service alone puts inbox messages back.
+    /// The tables whose dead letters this program puts back itself. From era E on, the service does that for the inbox.
     pub fn replayed(era: Era) -> impl Iterator<Item = Self> {
         Self::ALL.into_iter().filter(move |&table| table != Self::Inbox || era < Era::E)
     }
@@ -64,7 +64,7 @@ impl WorkTable {
 }
 
 impl Row {
-    /// An outbox row with a stream of its own that waits.
+    /// A waiting outbox row with its own stream.
     pub fn outbox() -> Self {
         let stream = Uuid::now_v7();
         let columns = json!({
@@ -75,7 +75,7 @@ impl Row {
         Self::of(&["wh_outbox"], "message_id", columns)
     }
 
-    /// An inbox row with a stream of its own that waits; in era D both halves.
+    /// A waiting inbox row with its own stream. From era D on, it also has a state row.
     pub fn inbox() -> Self {
         let columns = json!({
             "handler_name": "PlaceOrderHandler", "message_type": MESSAGE_TYPE, "event_data": body(),
@@ -95,7 +95,7 @@ impl Row {
         Self::of(&["wh_perspective_events"], "event_work_id", columns)
     }
 
-    /// An event of `stream`, stamped, with its body where the era keeps it.
+    /// An event of `stream` that has its commit sequence. The body goes into the table that the era uses for it.
     pub fn stored_event(stream: Uuid, version: i32) -> Self {
         let columns = json!({
             "stream_id": stream, "aggregate_id": stream, "aggregate_type": "Shop.Orders.Order",
@@ -123,7 +123,7 @@ impl Row {
         Self::of(&["wh_service_instances"], "instance_id", columns)
     }
 
-    /// The ledger's row of `stream`, owned by `instance`; the lease is empty, as before September 2026.
+    /// The row that assigns `stream` to `instance`. It has no lease, as before September 2026.
     pub fn active_stream(stream: Uuid, instance: Option<Uuid>) -> Self {
         let columns = json!({"stream_id": stream, "partition_number": 0, "assigned_instance_id": instance});
         Self::of(&["wh_active_streams"], "stream_id", columns)
@@ -137,13 +137,13 @@ impl Row {
         Self::of(&["wh_perspective_cursors"], "stream_id", columns)
     }
 
-    /// The deduplication row of `message`, seen `observations` times (left out before that column).
+    /// The deduplication row of `message`. `observations` is ignored in eras without that column.
     pub fn deduplication(message: Uuid, observations: i32) -> Self {
         let columns = json!({"message_id": message, "observation_count": observations});
         Self::of(&["wh_message_deduplication"], "message_id", columns)
     }
 
-    /// A schedule every hour; guarantee 1 is at most once.
+    /// An hourly schedule. Delivery guarantee 1 means at most once.
     pub fn schedule(delivery_guarantee: i32) -> Self {
         let columns = json!({
             "schedule_key": "nightly-invoice", "recurrence_kind": 1, "interval_ms": 3_600_000,
@@ -161,13 +161,13 @@ impl Row {
         Self::of(&["wh_schedule_runs"], "occurrence_id", columns)
     }
 
-    /// metadata of an occurrence of `schedule`; guarantee 1 is at most once.
+    /// Sets the metadata of an occurrence of `schedule`. Delivery guarantee 1 means at most once.
     pub fn occurrence_of(self, schedule: Uuid, delivery_guarantee: i32) -> Self {
         self.metadata(json!({"scheduleId": schedule, "deliveryGuarantee": delivery_guarantee}))
     }
 }
 
-/// Dead letters, pending and never recovered.
+/// Builds dead letters that are pending and were never recovered.
 pub struct DeadLetter;
 
 impl DeadLetter {

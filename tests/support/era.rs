@@ -2,14 +2,14 @@
 
 use whizbang::testing::whizbang_schema::Shape;
 
-/// Name of a set of capabilities of the administered schema (facts §0). A later era is greater.
+/// A version of the service's schema, defined by its capabilities (facts §0). A later era compares as greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Era {
     /// No dead letters.
     A,
     /// Dead letters in `public`.
     B,
-    /// Event bodies apart, dead letters beside the service's tables.
+    /// Event bodies have their own table, and the dead letters are in the service's schema.
     C,
     /// Inbox split in two.
     D,
@@ -20,7 +20,8 @@ pub enum Era {
 }
 
 impl Era {
-    /// recovery_status of a dead letter whose message was put back: from era E on it is settled when that is done.
+    /// The recovery_status of a dead letter whose message was put back. From era E on, it is not marked as recovered
+    /// until the message is processed.
     pub fn status_once_back(self) -> i32 {
         if self >= Self::E { 1 } else { 3 }
     }
@@ -37,7 +38,7 @@ impl Era {
         }
     }
 
-    /// Where the files of `migrations/whizbang` stop. Eras A and B are changes on top of C.
+    /// How far the files of `migrations/whizbang` are applied. Eras A and B are made by changing era C.
     pub fn shape(self) -> Shape {
         match self {
             Self::A | Self::B | Self::C => Shape::C,
@@ -53,9 +54,9 @@ impl Era {
     }
 }
 
-/// Makes a test per era of each `async fn name(db: TestDatabase)`: `name::era_b`, .. `name::era_e_plus`.
+/// Turns each `async fn name(db: TestDatabase)` into tests for eras B, C, D and E+, named like `name::era_b`.
 ///
-/// Era E is left out, for it is E+ without positions: see [`on_every_era_and_e!`].
+/// Era E is left out, because it is E+ without positions. See [`on_every_era_and_e!`].
 ///
 /// The functions stay outside the macro, so that rustfmt and editors see them.
 #[macro_export]
@@ -63,7 +64,8 @@ macro_rules! on_every_era {
     ($($name:ident),+ $(,)?) => { $crate::on_eras!([era_b B, era_c C, era_d D, era_e_plus EPlus] $($name),+); };
 }
 
-/// As [`on_every_era!`], and `name::era_e`: for what depends on how a message comes back, or on its place.
+/// Like [`on_every_era!`], plus era E. Use it for tests that depend on how a message comes back, or on its place in the
+/// stream.
 #[macro_export]
 macro_rules! on_every_era_and_e {
     ($($name:ident),+ $(,)?) => {
@@ -71,13 +73,13 @@ macro_rules! on_every_era_and_e {
     };
 }
 
-/// As [`on_every_era!`], without the oldest: for what takes long.
+/// Like [`on_every_era!`], but without era B. Use it for slow tests.
 #[macro_export]
 macro_rules! on_newer_eras {
     ($($name:ident),+ $(,)?) => { $crate::on_eras!([era_c C, era_d D, era_e_plus EPlus] $($name),+); };
 }
 
-/// As [`on_every_era!`], on eras E and E+ alone.
+/// Like [`on_every_era!`], but only for eras E and E+.
 #[macro_export]
 macro_rules! on_era_e {
     ($($name:ident),+ $(,)?) => { $crate::on_eras!([era_e E, era_e_plus EPlus] $($name),+); };

@@ -16,7 +16,7 @@ thread_local! {
     static WATCHED: Watched = Watched::begin();
 }
 
-/// A test that runs. The harness gives each a thread of its own with the name of the test.
+/// A running test. The harness gives each test its own thread, named after the test.
 struct Test {
     thread: ThreadId,
     name: String,
@@ -43,7 +43,7 @@ impl Drop for Watched {
     }
 }
 
-/// Sets the limit for the test that calls this. The servers and programs of `support` do it for all tests that use them.
+/// Sets the limit for the calling test. The servers and programs of `support` do this for every test that uses them.
 pub fn set() {
     static WATCH: Once = Once::new();
     WATCH.call_once(|| drop(thread::spawn(watch)));

@@ -22,9 +22,9 @@ pub struct Pooler {
 }
 
 impl Pooler {
-    /// In front of the server of `db`, with two server connections for all clients, so that consecutive
-    /// transactions of a client meet another's session. Default settings otherwise: a client that sends startup
-    /// parameters which PgBouncer does not know is refused.
+    /// Starts PgBouncer in front of the server of `db`. All clients share two server connections, so a client's next
+    /// transaction may get another client's session. The other settings are the defaults, so a client that sends
+    /// unknown startup parameters is refused.
     pub fn new(db: &TestDatabase) -> Self {
         let folder = tempfile::tempdir().unwrap();
         let account = Account::for_server().unwrap();
@@ -70,7 +70,7 @@ impl Pooler {
 
 impl Drop for Pooler {
     fn drop(&mut self) {
-        // Nothing to save: it holds no data.
+        // It holds no data, so it can simply be killed.
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

@@ -1,4 +1,4 @@
-//! A loopback TCP proxy in front of the server: counts round trips, freezes, and cuts.
+//! A loopback TCP proxy in front of the server. It counts round trips, and can freeze or cut the connections.
 
 use std::io::{Read, Write};
 use std::net::{Ipv4Addr, Shutdown, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
@@ -47,7 +47,7 @@ impl Proxy {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         url.set_host(Some("127.0.0.1")).unwrap();
         url.set_port(Some(listener.local_addr().unwrap().port())).unwrap();
-        // The messages must be readable here.
+        // The proxy has to read the protocol messages, so TLS is off.
         url.set_query(Some("sslmode=disable"));
         let state = Arc::new(Mutex::new(State::default()));
         let shared = Arc::clone(&state);
@@ -63,7 +63,7 @@ impl Proxy {
         &self.url
     }
 
-    /// Times that the client sent and then the server answered, after authentication, over all connections.
+    /// How often the server answered a client after authentication, summed over all connections.
     pub fn round_trips(&self) -> usize {
         self.state().round_trips
     }
@@ -77,7 +77,7 @@ impl Proxy {
         self.state().frozen = true;
     }
 
-    /// Forwards again, first what was held back.
+    /// Resumes forwarding, starting with the bytes that were held back.
     pub fn thaw(&self) {
         self.state().frozen = false;
     }
@@ -87,7 +87,7 @@ impl Proxy {
         self.state().freeze_after = Some(round_trips);
     }
 
-    /// Closes all connections, and every new one: the server is gone.
+    /// Closes all connections, including future ones, as if the server were gone.
     pub fn cut(&self) {
         self.state().cut();
     }
@@ -97,7 +97,8 @@ impl Proxy {
         self.state().cut_after = Some(round_trips);
     }
 
-    /// Passes the next COMMIT on and closes its connection instead of the answer; new connections are served.
+    /// Forwards the next COMMIT, and then closes that connection instead of forwarding the answer. New connections
+    /// still work.
     pub fn lose_the_answer_to_commit(&self) {
         self.state().lose_commit = true;
     }

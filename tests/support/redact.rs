@@ -1,7 +1,7 @@
 //! Makes output comparable by replacing values that vary between runs with placeholders.
 
-/// Replaces ids (`[uuid-1]` numbered by first appearance), timestamps (`[time]`), milliseconds (`[duration]`) and
-/// the texts it was told of.
+/// Replaces ids (`[uuid-1]`, numbered by first appearance), timestamps (`[time]`), milliseconds (`[duration]`), and the
+/// texts that were passed to `hide`.
 #[derive(Default)]
 pub struct Redactor {
     named: Vec<(String, String)>,
@@ -58,7 +58,7 @@ impl Redactor {
     }
 }
 
-/// Ids, times and durations only.
+/// Replaces only ids, times and durations.
 pub fn redact(text: &str) -> String {
     Redactor::default().redact(text)
 }

@@ -21,7 +21,8 @@ pub struct Row {
 }
 
 impl Row {
-    /// A row of `tables` (the first must exist, the others need not in every era) with a new time-ordered `key`.
+    /// A row for `tables`. The first table must exist, but an era may lack the others. `key` gets a new time-ordered id
+    /// unless `columns` has one.
     pub fn of(tables: &[&'static str], key: &'static str, columns: Value) -> Self {
         let Value::Object(columns) = columns else { panic!("columns are an object") };
         let row = Self { tables: tables.to_vec(), key, columns, required: Vec::new() };
@@ -52,22 +53,22 @@ impl Row {
         self.set("stream_id", json!(stream))
     }
 
-    /// attempts, for dead letters attempts_when_dlq.
+    /// Sets attempts, or attempts_when_dlq for a dead letter.
     pub fn attempts(self, attempts: i32) -> Self {
         self.set("attempts", json!(attempts)).set("attempts_when_dlq", json!(attempts))
     }
 
-    /// failures of a projection row (left out before that column).
+    /// Sets the failures of a projection row. Eras without that column ignore it.
     pub fn failures(self, failures: i32) -> Self {
         self.set("failures", json!(failures))
     }
 
-    /// The Failed bit, the error text, and TransportException (2) as reason.
+    /// Sets the Failed bit, the error text, and the reason TransportException (2).
     pub fn failed(self, error: &str) -> Self {
         self.set("status", json!(STORED_AND_FAILED)).set("failure_reason", json!(2)).error(error)
     }
 
-    /// The error text alone.
+    /// Sets only the error text.
     pub fn error(self, error: &str) -> Self {
         self.set("error", json!(error)).set("error_text", json!(error))
     }
@@ -76,17 +77,16 @@ impl Row {
         self.set("failure_reason", json!(reason))
     }
 
-    /// status (work row), recovery_status (dead letter).
+    /// Sets the status of a work row, or the recovery_status of a dead letter.
     pub fn status(self, status: i32) -> Self {
         self.set("status", json!(status)).set("recovery_status", json!(status))
     }
 
-    /// scheduled_for: see [`time`].
+    /// Sets scheduled_for. See [`time`] for the format.
     pub fn scheduled_in(self, when: &str) -> Self {
         self.set("scheduled_for", json!(time(when)))
     }
 
-    /// scheduled_for = 'infinity'.
     pub fn parked(self) -> Self {
         self.scheduled_in("infinity")
     }
@@ -99,12 +99,11 @@ impl Row {
             .fold(self, |row, name| row.set(name, json!(when)))
     }
 
-    /// Leased by `instance` until `until` (a past time: an expired lease).
+    /// Leases the row to `instance`. An `until` in the past gives an expired lease.
     pub fn leased_by(self, instance: Uuid, until: &str) -> Self {
         self.set("instance_id", json!(instance)).set("lease_expiry", json!(time(until)))
     }
 
-    /// processed_at: the row is done.
     pub fn processed(self, when: &str) -> Self {
         self.set("processed_at", json!(time(when)))
     }
@@ -117,17 +116,17 @@ impl Row {
         self.set("destination", json!(name))
     }
 
-    /// event_data, for a dead letter inside its envelope.
+    /// Sets event_data. A dead letter has it inside its envelope.
     pub fn body(self, body: Value) -> Self {
         self.envelope("event_data", &body).set("event_data", body)
     }
 
-    /// metadata, for a dead letter inside its envelope as well.
+    /// Sets metadata. A dead letter also has it inside its envelope.
     pub fn metadata(self, metadata: Value) -> Self {
         self.envelope("metadata", &metadata).set("metadata", metadata)
     }
 
-    /// scope: the tenant.
+    /// Sets the scope, which holds the tenant.
     pub fn scope(self, scope: Value) -> Self {
         self.set("scope", scope)
     }
@@ -136,12 +135,10 @@ impl Row {
         self.envelope("perspective_name", &json!(name)).set("perspective_name", json!(name))
     }
 
-    /// event_id of a projection row.
     pub fn event(self, event: Uuid) -> Self {
         self.envelope("event_id", &json!(event)).set("event_id", json!(event))
     }
 
-    /// source_id of a dead letter.
     pub fn source(self, message: Uuid) -> Self {
         self.set("source_id", json!(message))
     }
@@ -150,7 +147,7 @@ impl Row {
         self.set("generation", json!(generation))
     }
 
-    /// Omits the state row (era D), so that nothing can claim this inbox row.
+    /// Omits the state row that an inbox row has from era D on, so that nothing can claim the row.
     pub fn without_state(mut self) -> Self {
         self.tables.retain(|table| *table != "wh_inbox_state");
         self
@@ -202,7 +199,8 @@ async fn columns_of(connection: &mut PgConnection, table: &str) -> Option<(Strin
     .unwrap()
 }
 
-/// `5m` from now, `-5m` ago, or a time as PostgreSQL reads it (`infinity`, RFC 3339).
+/// Turns `5m` into five minutes from now, and `-5m` into five minutes ago. Other text, such as `infinity` or an RFC
+/// 3339 time, is returned unchanged.
 pub fn time(when: &str) -> String {
     let (past, length) = when.strip_prefix('-').map_or((false, when), |length| (true, length));
     let Ok(length) = humantime::parse_duration(length) else { return when.to_owned() };

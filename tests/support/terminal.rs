@@ -1,4 +1,4 @@
-//! A pseudo-terminal, for what the program asks a person. No emulation: the transcript is what was written.
+//! A pseudo-terminal for testing prompts. It emulates nothing, so the transcript has the bytes as they were written.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -76,7 +76,7 @@ impl Terminal {
         assert!(stty.status().unwrap().success());
     }
 
-    /// Waits until `text` was written after what was expected before; fails the test after 30 seconds.
+    /// Waits until `text` appears after the previous match. Fails the test after 30 seconds.
     #[track_caller]
     pub fn expect(&mut self, text: &str) {
         let end = Instant::now() + LIMIT;

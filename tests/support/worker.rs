@@ -1,5 +1,5 @@
-//! A simulated service instance that does what a test says. Only a test may do that on a database of its own: the instance
-//! is registered, and the service's functions charge attempts (facts §3.3).
+//! A simulated service instance that does what a test tells it to. Use it only on a test's own database, because it
+//! registers as an instance and uses up attempts (facts §3.3).
 
 use std::ops::{Deref, DerefMut};
 
@@ -23,7 +23,6 @@ pub enum Step {
     Kept,
 }
 
-/// An instance of the service, with a connection of its own.
 pub struct Worker(worker::Worker);
 
 impl Deref for Worker {
@@ -66,7 +65,7 @@ impl Worker {
         self.0.claim(known(table)).await.unwrap()
     }
 
-    /// Reports a failure: the Failed bit, the text, and a later try.
+    /// Reports a failure, which sets the Failed bit, stores the error and schedules another try.
     pub async fn fail(&mut self, table: WorkTable, id: Uuid, error: &str) {
         self.0.fail(known(table), id, 2, error).await.unwrap();
     }
@@ -81,8 +80,8 @@ impl Worker {
         self.0.dead_letter(known(table), id, error).await.unwrap()
     }
 
-    /// One round over a table: claims, dead-letters what is past the cap before it runs, and does with each of the
-    /// others what `step` says. Gives the rows that ran, in order.
+    /// Claims rows of a table. Those past the cap become dead letters without running, and `step` decides about each of
+    /// the others. Returns the rows that ran, in order.
     pub async fn round(&mut self, table: WorkTable, mut step: impl FnMut(Uuid) -> Step) -> Vec<Uuid> {
         let mut ran = Vec::new();
         for id in self.claim(table).await {
@@ -100,17 +99,17 @@ impl Worker {
         ran
     }
 
-    /// Whether the service gives it up before it runs.
+    /// Whether the service would move the row to the dead letters without running it.
     pub async fn past_cap(&mut self, table: WorkTable, id: Uuid) -> bool {
         self.0.past_cap(known(table), &[id]).await.unwrap() == [id]
     }
 
-    /// The service's own recovery of what is due: each dead letter with whether its message came back.
+    /// Runs the service's recovery. Returns each due dead letter and whether its message came back.
     pub async fn recover_due(&mut self, limit: i32) -> Vec<(Uuid, bool)> {
         self.0.recover_due(limit).await.unwrap()
     }
 
-    /// Vanishes: its leases stay, its heartbeat is an hour old, its connection is closed.
+    /// Simulates a crash: the leases stay, the heartbeat becomes an hour old, and the connection is closed.
     pub async fn vanish(mut self) -> Uuid {
         self.beat("-1h").await;
         let instance = self.instance();
