@@ -38,13 +38,13 @@ pub(super) async fn change<V: Verb>(
             item.objections.push(locked::objection("another session holds a lock on the row"));
         }
     }
-    let mut left = locked::hold_back_followers(&mut planned);
+    let mut deferred = locked::hold_back_followers(&mut planned);
     if on_locked != OnLocked::Defer {
-        left.clear();
+        deferred.clear();
     }
     // Deferred items belong to a later chunk, so this chunk starts at the first item that is not deferred.
-    if let Some((_, &first)) = ordinals.iter().enumerate().find(|(nth, _)| !left.contains(nth))
-        && !left.is_empty()
+    if let Some((_, &first)) = ordinals.iter().enumerate().find(|(nth, _)| !deferred.contains(nth))
+        && !deferred.is_empty()
     {
         tx.begin_chunk(first);
     }
@@ -58,7 +58,7 @@ pub(super) async fn change<V: Verb>(
         let outcome = if item.ready(given) { changed.next() } else { Some(refused(item, given)) };
         let mut outcome =
             outcome.ok_or_else(|| Error::bug(format!("{} lost an item", verb.action().name())))?;
-        if left.contains(&nth) {
+        if deferred.contains(&nth) {
             outcome.result = ItemResult::Pending;
         }
         outcomes.push(outcome);

@@ -48,7 +48,7 @@ pub(super) fn objection(why: &str) -> Objection {
 
 /// Objects to the followers of locked items, which would overtake them. Returns the indexes of both.
 pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usize> {
-    let (mut left, mut streams) = (BTreeSet::new(), BTreeSet::new());
+    let (mut held_back, mut streams) = (BTreeSet::new(), BTreeSet::new());
     for (place, item) in planned.iter_mut().enumerate() {
         let stream = item.target.as_ref().and_then(|target| target.stream_id);
         let held = item.objections.iter().any(|objection| objection.code == LOCKED);
@@ -58,8 +58,8 @@ pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usi
         if !held {
             item.objections.push(objection("another session holds a lock on a row before it in its stream"));
         }
-        left.insert(place);
+        held_back.insert(place);
         streams.extend(stream);
     }
-    left
+    held_back
 }

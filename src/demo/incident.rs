@@ -74,13 +74,13 @@ pub async fn create(server: &Server) -> Result<()> {
 /// ends with the server or the database.
 pub async fn keep_alive(server: &Server) -> Result<()> {
     let mut watching = connect(server, DATABASE).await?;
-    if beats(&mut watching).await? {
+    if has_heartbeats(&mut watching).await? {
         return Ok(());
     }
     let mut beating = connect(server, DATABASE).await?;
     run(&mut beating, "SET application_name = 'heartbeats'").await?;
     let begun = async {
-        while !beats(&mut watching).await? {
+        while !has_heartbeats(&mut watching).await? {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         Ok(())
@@ -92,7 +92,7 @@ pub async fn keep_alive(server: &Server) -> Result<()> {
 }
 
 /// Whether a session renews the heartbeats.
-async fn beats(connection: &mut PgConnection) -> Result<bool> {
+async fn has_heartbeats(connection: &mut PgConnection) -> Result<bool> {
     sqlx::query_scalar(include_str!("sql/beats.sql")).fetch_one(connection).await.map_err(failure)
 }
 

@@ -98,7 +98,9 @@ impl Server {
         }
         account.own_folder(&folder).map_err(|error| folder_error(&folder, error))?;
         let _starting = lock(&folder).map_err(|error| folder_error(&folder, error))?;
-        if status(&folder) != Status::Absent && PidFile::read_live(&data_dir(&folder)).is_some_and(answers) {
+        if status(&folder) != Status::Absent
+            && PidFile::read_live(&data_dir(&folder)).is_some_and(is_listening)
+        {
             return Err(Error::conflict(format!("a server runs in {} already", folder.display())));
         }
         launch::initialise(&binaries, account, &folder, spec.durable)?;
@@ -113,7 +115,7 @@ impl Server {
     pub fn attach(folder: &Path) -> Result<Option<Self>> {
         let folder = std::path::absolute(folder).map_err(|error| folder_error(folder, error))?;
         match PidFile::read_live(&data_dir(&folder)) {
-            Some(file) if file.ready && answers(file.clone()) => {
+            Some(file) if file.ready && is_listening(file.clone()) => {
                 Ok(Some(Self::describe(folder, Binaries::find()?, &file, None)))
             }
             _ => Ok(None),
@@ -234,15 +236,15 @@ impl Drop for OwnedServer {
 pub fn status(folder: &Path) -> Status {
     let data = data_dir(folder);
     match PidFile::read_live(&data) {
-        Some(file) if file.ready && answers(file.clone()) => Status::Running,
-        Some(file) if answers(file.clone()) => Status::Busy,
+        Some(file) if file.ready && is_listening(file.clone()) => Status::Running,
+        Some(file) if is_listening(file.clone()) => Status::Busy,
         _ if data.is_dir() => Status::Stopped,
         _ => Status::Absent,
     }
 }
 
 /// Whether a server listens on the socket. A pid alone may have been given to another process after a crash.
-fn answers(file: PidFile) -> bool {
+fn is_listening(file: PidFile) -> bool {
     UnixStream::connect(file.socket_dir.join(format!(".s.PGSQL.{}", file.port))).is_ok()
 }
 

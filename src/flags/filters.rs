@@ -117,7 +117,7 @@ impl MessageFlags {
             ("error-matches", self.error_matches.iter().any(any_error)),
             ("attempts", self.attempts.is_some_and(|of| of.least.unwrap_or(0) <= 0 && of.most.is_none())),
         ];
-        catch_alls.into_iter().filter_map(|(flag, catch_alls)| catch_alls.then_some(flag)).collect()
+        catch_alls.into_iter().filter_map(|(flag, matches_all)| matches_all.then_some(flag)).collect()
     }
 
     fn filter(self, settings: &Settings) -> Result<MessageFilter> {

@@ -28,7 +28,7 @@ pub struct Console {
     quiet: bool,
     colour_notes: bool,
     /// The progress bar below the notes.
-    drawn: ProgressBar,
+    progress_bar: ProgressBar,
     /// If this is set, all output is kept here instead of being printed.
     transcript: Option<Transcript>,
 }
@@ -47,7 +47,7 @@ impl Console {
             layout,
             quiet,
             colour_notes,
-            drawn: ProgressBar::hidden(),
+            progress_bar: ProgressBar::hidden(),
             transcript: None,
         }
     }
@@ -93,7 +93,7 @@ impl Console {
     /// Shows progress until the result is dropped. Nothing is drawn unless standard error is a terminal.
     pub fn progress(&mut self, what: &str, total: Option<u64>) -> Progress {
         let progress = Progress::new(what, total, self.stderr_is_terminal && !self.quiet);
-        self.drawn = progress.bar();
+        self.progress_bar = progress.bar();
         progress
     }
 
@@ -209,7 +209,7 @@ impl Console {
         let begin = " ".repeat(text.len() - words.len());
         let (err, colour) = (&mut self.stderr, self.colour_notes && !label.is_empty());
         // There is nowhere to report a failure to write to standard error.
-        let _ = self.drawn.suspend(|| match colour {
+        let _ = self.progress_bar.suspend(|| match colour {
             true => writeln!(err, "{style}{label}{style:#}{begin}{lines}"),
             false => writeln!(err, "{label}{begin}{lines}"),
         });

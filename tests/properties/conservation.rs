@@ -286,9 +286,9 @@ async fn operate(db: &TestDatabase, verb: Verb, message: Uuid, overrides: bool, 
         }
         _ => panic!("unexpected exit: {context}"),
     }
-    let settled: i64 =
+    let unsettled: i64 =
         db.scalar("SELECT count(*) FROM whizbang_operator.operations WHERE settled_at IS NULL").await;
-    assert_eq!(settled, 0, "an operation is not settled: {context}");
+    assert_eq!(unsettled, 0, "an operation is not settled: {context}");
 }
 
 /// Runs a command on a stream and kills it after `killed_after` milliseconds. Each chunk must be atomic. A stored plan

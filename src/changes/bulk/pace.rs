@@ -24,7 +24,7 @@ const CANARY_IN_PRODUCTION: i64 = 1_000;
 /// The default of `--canary-wait`.
 const CANARY_WAIT: Duration = Duration::from_secs(300);
 /// The default of `--stop-on-refailure`, in per cent. It applies only with a canary.
-const REFAILURE: u32 = 10;
+const DEFAULT_REFAILURE_PERCENT: u32 = 10;
 /// The polling interval while the operation waits.
 const POLL: Duration = Duration::from_millis(500);
 /// How often a running operation checks for messages that failed again.
@@ -158,7 +158,7 @@ impl Pace {
     }
 
     fn refailure(&self) -> Option<u32> {
-        self.stop_on_refailure.or(self.canary.map(|_| REFAILURE))
+        self.stop_on_refailure.or(self.canary.map(|_| DEFAULT_REFAILURE_PERCENT))
     }
 }
 
@@ -191,12 +191,12 @@ pub struct Pacer {
     /// and only fresh messages can prove that.
     below: i32,
     /// Whether a new canary runs although the operation has already got past an earlier one.
-    again: bool,
+    repeats_canary: bool,
     /// How many messages had failed again, and how many were no longer waiting, when this run began. They do not count
     /// towards its failure rate.
-    before: Option<(usize, usize)>,
+    baseline: Option<(usize, usize)>,
     /// How many items were skipped or failed before this run. The operator who resumes knows about them.
-    undone: Option<u64>,
+    not_done_before: Option<u64>,
     paused: bool,
     /// The latest count of messages that failed again.
     pub refailed: Option<usize>,
@@ -216,9 +216,9 @@ impl Pacer {
             watched: now,
             passed,
             below: 0,
-            again: false,
-            before: None,
-            undone: None,
+            repeats_canary: false,
+            baseline: None,
+            not_done_before: None,
             paused: false,
             refailed: None,
         }
@@ -234,14 +234,14 @@ impl Pacer {
         if let Some(stop) = self.drifted(context, tally).await? {
             return Ok(Err(stop));
         }
-        let below = match self.gate(context).await? {
+        let below = match self.run_canary(context).await? {
             Ok(below) => below,
             Err(stop) => return Ok(Err(Stop { at_canary: true, ..stop })),
         };
         if let Some(stop) = self.watch(context).await? {
             return Ok(Err(stop));
         }
-        self.leave_room(context).await?;
+        self.wait_for_backlog(context).await?;
         let Some(rate) = self.pace.rate else { return Ok(Ok((chunk, below))) };
         let due = Duration::from_secs_f64(self.done as f64 / f64::from(rate));
         tokio::time::sleep(due.saturating_sub(self.begun.elapsed())).await;
@@ -257,19 +257,19 @@ impl Pacer {
         let (Some(most), operation) = (self.pace.max_drift, self.operation) else { return Ok(None) };
         let found = context.store.read_bare(async |tx| bulk::operation(tx, operation).await).await?;
         let expected = found.as_ref().map_or(0.0, Operation::expected_refusals);
-        let (undone, matched) = (tally.skipped + tally.failed, tally.matched());
-        let undone = undone - *self.undone.get_or_insert(undone);
+        let (not_done, matched) = (tally.skipped + tally.failed, tally.matched());
+        let not_done = not_done - *self.not_done_before.get_or_insert(not_done);
         let allowed = expected + matched as f64 * f64::from(most) / 100.0;
-        Ok((undone as f64 > allowed).then(|| {
+        Ok((not_done as f64 > allowed).then(|| {
             Stop::of(format!(
-                "{undone} of {matched} items could not be done, and the plan let {expected:.0} be expected: more than the {most}% of --max-drift changed since"
+                "{not_done} of {matched} items could not be done, and the plan let {expected:.0} be expected: more than the {most}% of --max-drift changed since"
             ))
         }))
     }
 
     /// Lets the canary go first, and waits for its outcome. Returns an ordinal limit for the next chunk while the
     /// canary has items left, and `None` once it has passed.
-    async fn gate(&mut self, context: &mut Context<'_>) -> Result<Result<Option<i32>, Stop>> {
+    async fn run_canary(&mut self, context: &mut Context<'_>) -> Result<Result<Option<i32>, Stop>> {
         let operation = self.operation;
         let mut wait = self.pace.canary_wait.unwrap_or(CANARY_WAIT);
         let mut since = None;
@@ -278,10 +278,10 @@ impl Pacer {
             let canary = context.store.read_bare(async |tx| bulk::canary(tx, operation, below).await).await?;
             if std::mem::take(&mut self.pace.new_canary) {
                 self.below = canary.first;
-                self.again = canary.passed;
+                self.repeats_canary = canary.passed;
                 continue;
             }
-            if canary.passed && !self.again {
+            if canary.passed && !self.repeats_canary {
                 self.passed = true;
                 break;
             }
@@ -349,7 +349,7 @@ impl Pacer {
 
     /// Periodically checks whether too many messages failed again.
     async fn watch(&mut self, context: &mut Context<'_>) -> Result<Option<Stop>> {
-        if self.pace.refailure().is_none() || self.before.is_some() && self.watched.elapsed() < WATCH {
+        if self.pace.refailure().is_none() || self.baseline.is_some() && self.watched.elapsed() < WATCH {
             return Ok(None);
         }
         let operation = self.operation;
@@ -360,7 +360,7 @@ impl Pacer {
         let refailed = became.iter().filter(|became| became.fate.refailed()).count();
         let settled = became.iter().filter(|became| !became.fate.waits()).count();
         self.refailed = Some(refailed);
-        let (refailed_before, settled_before) = *self.before.get_or_insert((refailed, settled));
+        let (refailed_before, settled_before) = *self.baseline.get_or_insert((refailed, settled));
         let refailed = refailed.saturating_sub(refailed_before);
         Ok(self.too_many(refailed, settled.saturating_sub(settled_before), MIN_SAMPLE))
     }
@@ -375,7 +375,7 @@ impl Pacer {
     }
 
     /// Pauses while the backlog exceeds `--max-waiting`.
-    async fn leave_room(&mut self, context: &mut Context<'_>) -> Result<()> {
+    async fn wait_for_backlog(&mut self, context: &mut Context<'_>) -> Result<()> {
         let Some(most) = self.pace.max_waiting.map(i64::from) else { return Ok(()) };
         loop {
             let waiting = context.store.read(async |tx| bulk::waiting(tx, most + 1).await).await?;

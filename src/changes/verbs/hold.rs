@@ -56,7 +56,7 @@ impl Verb for Holding {
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
-        let stays = tx.capabilities().recovery().sweep_keeps_held;
+        let stays_held = tx.capabilities().recovery().sweep_keeps_held;
         let mut planned = disposition::find(tx, ids, false).await?;
         others::warn(tx, &mut planned).await?;
         let held = |letter: &DeadLetter| {
@@ -73,13 +73,13 @@ impl Verb for Holding {
             if held(letter) && !reserved.contains(&letter.dead_letter_id) {
                 item.objections.push(Objection::new("held", "it is held already"));
             }
-            item.effect = match (self.until_deploy, stays) {
+            item.effect = match (self.until_deploy, stays_held) {
                 (false, _) => "held: the service leaves it alone until a person decides, also after a deploy",
                 (true, false) => "held until the next deploy; then the service recovers it by itself",
                 (true, true) => "held: the service leaves it alone, also after a deploy",
             }
             .to_owned();
-            if self.until_deploy && stays {
+            if self.until_deploy && stays_held {
                 item.warnings.push(
                     "a deploy of this service does not release held dead letters: this one stays held until a person or a canary campaign of the service releases it"
                         .to_owned(),
@@ -89,7 +89,7 @@ impl Verb for Holding {
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.until_deploy {
             self.handover.check(tx, &mut planned).await?;
-            if !stays {
+            if !stays_held {
                 handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);
             }
         } else {

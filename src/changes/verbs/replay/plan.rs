@@ -124,9 +124,9 @@ pub async fn plan(
     let sagas = super::sagas::of(tx, (sagas, options), letters()).await?;
     let by_service = tx.capabilities().recovery().follows_message
         && letters().any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
-    let alive = by_service && !instances::live(tx).await?.is_empty();
+    let service_takes_inbox = by_service && !instances::live(tx).await?.is_empty();
     let planner = Planner {
-        alive,
+        service_takes_inbox,
         options,
         rules: Rules {
             several_services: tx.capabilities().services.len() > 1,
@@ -139,7 +139,7 @@ pub async fn plan(
         },
         capabilities: tx.capabilities().clone(),
         now: tx.now(),
-        young: tx.now().saturating_sub(retention / 2),
+        keeps_time_after: tx.now().saturating_sub(retention / 2),
         details,
         surroundings,
         deaths,
@@ -237,13 +237,13 @@ pub(super) fn stream_of(letter: &DeadLetter) -> Option<Uuid> {
 /// The facts that were read from the database for all items.
 struct Planner<'a> {
     /// Whether only the service can put inbox messages back, and one of its instances is alive.
-    alive: bool,
+    service_takes_inbox: bool,
     options: &'a Options,
     rules: Rules,
     capabilities: Capabilities,
     now: Instant,
     /// An inbox row that was received after this time keeps its `received_at`.
-    young: Instant,
+    keeps_time_after: Instant,
     details: BTreeMap<Uuid, Details>,
     surroundings: Surroundings,
     deaths: BTreeMap<Uuid, usize>,
@@ -268,7 +268,7 @@ impl Planner<'_> {
         let facts = Facts {
             table,
             // If its policy allows no attempts, the service would only hold the message again.
-            handed_over: self.alive
+            handed_over: self.service_takes_inbox
                 && table == Some(WorkTable::Inbox)
                 && policy(letter.failure_reason).max_attempts > 0,
             stream_id,
@@ -304,9 +304,10 @@ impl Planner<'_> {
         match table {
             // The service's function always uses the current time.
             Some(WorkTable::Inbox) if self.rules.follows_message => self.now,
-            Some(WorkTable::Inbox) => {
-                original.filter(|&original| original > self.young).unwrap_or(self.now).min(self.now)
-            }
+            Some(WorkTable::Inbox) => original
+                .filter(|&original| original > self.keeps_time_after)
+                .unwrap_or(self.now)
+                .min(self.now),
             _ => original.unwrap_or(self.now).min(self.now),
         }
     }

@@ -99,7 +99,7 @@ pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
             }
         }
     }
-    check_other_incarnations(tx, &mut planned, options).await?;
+    object_to_second_run(tx, &mut planned, options).await?;
     if options.method == UndoMethod::PutBack {
         warn_of_order(tx, &mut planned).await?;
     }
@@ -334,12 +334,12 @@ fn warn_of_fate(
 
 /// Objects if the undo would make a message run twice, because it can run from another dead letter or has come back
 /// since.
-async fn check_other_incarnations(
+async fn object_to_second_run(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<Item>],
     options: Options,
 ) -> Result<()> {
-    let asked: BTreeSet<&str> = match options.action {
+    let relevant_codes: BTreeSet<&str> = match options.action {
         Action::Promote => ["ran-since"].into(),
         Action::Hold | Action::GiveUp | Action::Edit => {
             ["already-back", "other-incarnation", "ran-since", "at-most-once"].into()
@@ -361,7 +361,7 @@ async fn check_other_incarnations(
         found.into_iter().map(|item| (item.named, item.objections)).collect();
     for item in planned {
         let found = concerned(item).and_then(|letter| objections.remove(&letter)).unwrap_or_default();
-        item.objections.extend(found.into_iter().filter(|objection| asked.contains(objection.code)));
+        item.objections.extend(found.into_iter().filter(|objection| relevant_codes.contains(objection.code)));
     }
     Ok(())
 }
