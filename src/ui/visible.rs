@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn ends_of_lines_stay_and_a_lone_return_does_not() {
+    fn line_endings_are_kept_and_a_lone_carriage_return_is_escaped() {
         assert_eq!(shown(&[b"a,b\r", b"\nc\rd\te\r\n"]), "a,b\r\nc\\u000dd\te\r\n");
     }
 
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn a_character_in_two_parts_stays_one() {
+    fn a_character_that_is_split_across_writes_stays_intact() {
         let [first, second] = "é".as_bytes() else { unreachable!("two bytes") };
         assert_eq!(shown(&[&[*first], &[*second]]), "é");
     }

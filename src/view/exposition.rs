@@ -113,7 +113,7 @@ mod tests {
         &[Family::gauge("a", "all\\ of\nit"), Family::gauge("b", "none"), Family::counter("c_total", "c")];
 
     #[test]
-    fn samples_stand_under_their_family_and_labels_are_escaped() {
+    fn samples_are_grouped_by_family_and_labels_are_escaped() {
         let mut exposition = Exposition::of(FAMILIES);
         exposition.count("c_total", &[], 3);
         exposition.add("a", &[("type", "x\"\\\n"), ("table", "outbox")], 0.5);

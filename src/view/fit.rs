@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn an_error_is_short_without_the_namespace_of_its_exception() {
+    fn a_short_error_has_no_namespace() {
         for (text, short) in [
             ("Npgsql.PostgresException (0x80004005): 23505", "PostgresException (0x80004005): 23505"),
             ("System.TimeoutException: no answer. Again", "TimeoutException: no answer. Again"),
@@ -209,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn a_type_is_short_without_namespace_and_assembly() {
+    fn a_short_type_has_no_namespace_or_assembly() {
         for (name, short) in [
             ("Shop.Orders.OrderPlaced, Shop.Orders", "OrderPlaced"),
             ("Shop.Orders+Placed, Shop", "Placed"),

@@ -482,7 +482,7 @@ mod tests {
     }
 
     #[test]
-    fn sentences_stand_below_rows_that_do_not_fit_and_a_column_without_values_is_left_out() {
+    fn long_sentences_move_below_their_rows_and_empty_columns_are_left_out() {
         let long_text = "the carrier answers again, and what waited for it runs in the order of its stream";
         let shown = written(&[row("failed", long_text)], Some(80), false);
         let lines: Vec<&str> = shown.lines().map(str::trim_end).collect();

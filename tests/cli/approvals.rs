@@ -329,7 +329,7 @@ async fn the_planner_may_cancel_a_waiting_operation() {
 }
 
 #[tokio::test]
-async fn a_few_ids_wait_as_well_where_the_policy_says_so() {
+async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
     let guarded = GuardedDatabase::new(3).await;
     let ids: Vec<String> = sqlx::query_scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
         .fetch_all(&mut guarded.db.connect().await)
@@ -356,7 +356,7 @@ async fn a_few_ids_wait_as_well_where_the_policy_says_so() {
 }
 
 #[tokio::test]
-async fn what_cannot_wait_for_an_approval_says_what_to_do() {
+async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
     let guarded = GuardedDatabase::new(1).await;
     guarded.db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)").await;
     let letter: String = guarded.db.scalar("SELECT dead_letter_id::text FROM wh_dead_letters").await;
@@ -381,7 +381,7 @@ async fn what_cannot_wait_for_an_approval_says_what_to_do() {
 }
 
 #[tokio::test]
-async fn broken_glass_is_marked_for_ever() {
+async fn a_skipped_approval_is_recorded_permanently() {
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     let broken = || async {
@@ -483,7 +483,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
 }
 
 #[tokio::test]
-async fn a_finding_with_money_at_risk_is_settled_by_two() {
+async fn resolving_a_finding_with_money_at_risk_needs_a_second_person() {
     let guarded = GuardedDatabase::new(0).await;
     for (details, at_risk) in [
         (r#"{"amount": "12.50"}"#, true),

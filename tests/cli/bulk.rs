@@ -31,7 +31,7 @@ on_every_era!(
     a_plan_is_applied_later_and_by_another_person,
     resuming_reuses_the_reason_of_the_operation,
     cancelled_items_are_not_applied,
-    two_who_apply_the_same_operation_share_it,
+    two_processes_that_apply_the_same_operation_share_the_work,
     an_item_that_cannot_be_replayed_stops_no_other,
     an_unattended_selection_needs_an_expected_count,
     a_selection_that_finds_nothing_leaves_no_record,
@@ -39,7 +39,7 @@ on_every_era!(
     what_a_chunk_recorded_cannot_be_changed_unnoticed,
     ids_beyond_a_chunk_are_one_operation,
     every_decision_about_dead_letters_takes_a_selection,
-    a_plan_warns_of_what_is_not_seen_in_single_items,
+    a_plan_has_warnings_about_the_selection_as_a_whole,
 );
 
 /// `count` dead letters over 20 streams; their messages are events, so that nothing about their order is unknown.
@@ -237,7 +237,7 @@ fn program_show(db: &TestDatabase, operation: &str) -> Output {
     Whizbang::new(db).args(["operation", "show", operation, "-o", "json"]).run().expect_status(0)
 }
 
-async fn two_who_apply_the_same_operation_share_it(db: TestDatabase) {
+async fn two_processes_that_apply_the_same_operation_share_the_work(db: TestDatabase) {
     fill(&db, 200).await;
     let operation = plan(&db);
     let runs = [resume(&db, &operation).spawn(), resume(&db, &operation).spawn()];
@@ -396,7 +396,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
 }
 
-async fn a_plan_warns_of_what_is_not_seen_in_single_items(db: TestDatabase) {
+async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     fill(&db, 5).await;
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(

@@ -17,7 +17,7 @@ use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(a_message_id_names_its_only_unrecovered_dead_letter);
 on_every_era!(
-    a_cursor_that_begins_with_a_sign_is_taken,
+    a_cursor_that_begins_with_a_minus_sign_is_accepted,
     a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest,
     hold_keeps_a_dead_letter_from_the_service_over_deploys_too,
     hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases,
@@ -26,9 +26,9 @@ on_every_era!(
     a_recovery_time_from_before_another_hold_is_not_brought_back,
     a_hold_by_another_service_is_ignored,
     another_services_dead_letter_is_not_handed_to_this_one,
-    a_dead_letter_of_unknown_owner_is_handed_over_only_when_said_so,
+    handing_over_a_dead_letter_of_unknown_owner_needs_assume_own,
     what_was_given_up_stays_so_without_override,
-    retry_by_service_rings_the_live_instances,
+    retry_by_service_notifies_the_live_instances,
     retry_by_service_at_a_time_leaves_it_until_then,
     retry_by_service_goes_by_the_server_s_clock,
     an_occurrence_that_runs_at_most_once_is_kept_from_the_service,
@@ -73,7 +73,7 @@ async fn state(db: &TestDatabase, id: Uuid) -> (i32, i32) {
     .unwrap()
 }
 
-async fn a_cursor_that_begins_with_a_sign_is_taken(db: TestDatabase) {
+async fn a_cursor_that_begins_with_a_minus_sign_is_accepted(db: TestDatabase) {
     let first = db.insert(DeadLetter::outbox().column("dead_lettered_at", "-infinity")).await;
     let second = db.insert(DeadLetter::outbox().column("dead_lettered_at", "1969-07-20T20:17:40Z")).await;
     let third = db.insert(DeadLetter::outbox()).await;
@@ -198,7 +198,7 @@ async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
     }
 }
 
-async fn retry_by_service_rings_the_live_instances(db: TestDatabase) {
+async fn retry_by_service_notifies_the_live_instances(db: TestDatabase) {
     let instance = db.insert(Row::live_instance()).await;
     let id = db.insert(DeadLetter::outbox().status(2).column("operator_disposition", 2)).await;
     let mut listener = PgListener::connect(&db.url()).await.unwrap();
@@ -557,7 +557,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
     }
 }
 
-async fn a_dead_letter_of_unknown_owner_is_handed_over_only_when_said_so(db: TestDatabase) {
+async fn handing_over_a_dead_letter_of_unknown_owner_needs_assume_own(db: TestDatabase) {
     let instance = db.insert(Row::gone_instance()).await;
     for verb in HANDOVERS {
         let held = || DeadLetter::inbox().status(2).column("operator_disposition", 2);

@@ -111,14 +111,14 @@ fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
 }
 
 #[test]
-fn help_explains_a_command_by_its_words() {
+fn the_help_command_prints_the_same_page_as_the_help_flag() {
     assert_eq!(run(&["help", "dlq", "list"], 0), run(&["dlq", "list", "--help"], 0));
     assert_eq!(run(&["help", "stream"], 0), run(&["stream", "--help"], 0));
     assert!(run(&["help", "dlq", "lost"], 2).contains("there is no command 'dlq lost'"));
 }
 
 #[test]
-fn what_was_meant_is_suggested() {
+fn a_mistyped_command_line_gets_a_suggestion() {
     for (args, meant) in [
         (&["dlq", "lst"][..], "did you mean `whizbang dlq list`?"),
         (&["dql", "list"], "did you mean `whizbang dlq`?"),

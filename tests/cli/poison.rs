@@ -13,7 +13,7 @@ use crate::support::row::{Row, time};
 on_every_era!(
     most_attempts_come_first_then_the_oldest,
     both_first_page_statements_agree,
-    candidates_come_by_time_on_request,
+    candidates_can_be_sorted_by_time,
     a_row_that_cannot_be_read_is_a_placeholder,
     an_at_most_once_occurrence_shows_however_its_keys_are_written,
     ages_use_the_server_clock,
@@ -90,7 +90,7 @@ async fn both_first_page_statements_agree(db: TestDatabase) {
     assert_eq!(data(&[]), data(&["--newer-than", "1000d"]));
 }
 
-async fn candidates_come_by_time_on_request(db: TestDatabase) {
+async fn candidates_can_be_sorted_by_time(db: TestDatabase) {
     let stored = time("-2h");
     let row = |table: WorkTable, attempts: i32| table.row().attempts(attempts).failures(attempts);
     let oldest = db.insert(row(WorkTable::Perspective, 10).at("-9h")).await;

@@ -11,10 +11,10 @@ use crate::support::era::Era;
 use crate::support::row::Row;
 
 on_every_era!(
-    images_go_and_everything_else_stays,
+    a_prune_removes_only_old_row_images,
     images_of_waiting_or_dead_messages_are_kept,
     a_dry_run_of_a_prune_tells_and_changes_nothing,
-    what_is_pruned_says_so,
+    commands_report_that_an_operation_was_pruned,
     many_chunks_are_pruned_and_verified,
 );
 
@@ -84,7 +84,7 @@ async fn parked_and_gone(db: &TestDatabase) -> String {
     parked
 }
 
-async fn images_go_and_everything_else_stays(db: TestDatabase) {
+async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
     let parked = parked_and_gone(&db).await;
     age(&db).await;
     let young = parked_and_gone(&db).await;
@@ -205,7 +205,7 @@ async fn the_configuration_says_how_long_images_stay() {
     Whizbang::new(&db).config("[retention]\nitems = 5").args(words).run().expect_status(78);
 }
 
-async fn what_is_pruned_says_so(db: TestDatabase) {
+async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     let parked = parked_and_gone(&db).await;
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     let purge = ["dlq", "purge", "--older-than", "90d", "--keep", "1d", "--assume-own"];

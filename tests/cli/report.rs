@@ -55,7 +55,7 @@ async fn only_the_window_counts_and_a_message_counts_once(db: TestDatabase) {
 }
 on_eras!([era_c C, era_e_plus EPlus] only_the_window_counts_and_a_message_counts_once);
 
-async fn texts_stay_texts_and_bodies_stay_out(db: TestDatabase) {
+async fn the_html_report_escapes_text_and_leaves_out_bodies(db: TestDatabase) {
     let id = db
         .insert(order("<script>x</script>", "1", "EUR").error("no mail to ana@example.com"))
         .await
@@ -76,7 +76,7 @@ async fn texts_stay_texts_and_bodies_stay_out(db: TestDatabase) {
     Whizbang::new(&db).args(REPORT).args(more).run().expect_status(6);
     Whizbang::new(&db).args(REPORT).args(["--until", "4h"]).run().expect_status(2);
 }
-on_eras!([era_e_plus EPlus] texts_stay_texts_and_bodies_stay_out);
+on_eras!([era_e_plus EPlus] the_html_report_escapes_text_and_leaves_out_bodies);
 
 async fn a_missing_part_hides_no_other(db: TestDatabase) {
     db.insert(Row::outbox()).await;

@@ -377,7 +377,7 @@ async fn a_wrong_runbook_runs_nothing() {
 }
 
 #[tokio::test]
-async fn of_several_servers_all_steps_use_the_one_that_has_the_lock() {
+async fn all_steps_use_the_same_server_if_the_url_names_several() {
     let db = TestDatabase::new(Era::EPlus).await;
     let proxies = [Proxy::new(&db), Proxy::new(&db)];
     let step = |n: u8| format!("[[step]]\nname = \"{n}\"\nrun = [\"overview\"]\n");

@@ -10,7 +10,7 @@ use crate::support::row::{Row, time};
 
 on_every_era!(
     work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue,
-    with_no_instance_alive_that_is_the_cause,
+    the_lack_of_a_live_instance_is_named_as_the_cause,
     a_lease_of_an_instance_that_stopped_is_no_finding_at_once,
 );
 
@@ -119,7 +119,7 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
     assert_eq!(need_somebody(&db), 1);
 }
 
-async fn with_no_instance_alive_that_is_the_cause(db: TestDatabase) {
+async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
     let Service { stream, worked_on, .. } = service(&db).await;
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'").await;
     assert_eq!(need_somebody(&db), 1);

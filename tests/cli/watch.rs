@@ -65,7 +65,7 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
 }
 
 #[tokio::test]
-async fn off_a_terminal_only_samples_are_given() {
+async fn without_a_terminal_watch_can_only_print_samples() {
     let db = TestDatabase::new(Era::C).await;
     let refused = Whizbang::new(&db).args(["watch"]).run().expect_status(2);
     assert!(refused.stderr.contains("a live screen needs a terminal"), "{}", refused.stderr);

@@ -133,7 +133,7 @@ fn dependencies_point_one_way() {
 }
 
 #[test]
-fn the_layers_are_a_tower() {
+fn each_layer_may_use_only_the_layers_below_it() {
     for (floor, (name, allowed)) in MAY_KNOW.iter().enumerate() {
         let below = &MAY_KNOW[..floor];
         let up = allowed.iter().find(|other| !below.iter().any(|(module, _)| module == *other));
@@ -142,7 +142,7 @@ fn the_layers_are_a_tower() {
 }
 
 #[test]
-fn the_rooms_of_the_store_are_a_tower() {
+fn the_layers_of_the_store_use_only_those_below_them() {
     let mut wrong = Vec::new();
     for source in sources().iter().filter(|source| source.module() == "store") {
         let Some(room) =
@@ -176,7 +176,7 @@ const LOCKS: [&str; 3] =
 /// schema, for a role that may not change the tables itself. The same rule applies to statements that call a function
 /// of the service that changes rows.
 #[test]
-fn few_statements_change_the_services_tables_by_ids_and_values_alone() {
+fn only_listed_statements_change_or_lock_rows_of_the_service() {
     let folder = root().join("store");
     let sources = sources();
     let (mut found, mut locks) = (Vec::new(), Vec::new());
@@ -259,7 +259,7 @@ fn only_the_terminal_layer_prints() {
 }
 
 #[test]
-fn sql_stands_in_sql_files() {
+fn sql_is_kept_in_sql_files() {
     // Advice and scripts for a DBA are printed, never run.
     let printed =
         ["store/record/migrate/plan", "store/service/privileges", "commands/doctor/", "domain/index_advice"];

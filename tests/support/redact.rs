@@ -132,7 +132,7 @@ fn duration_length(text: &str) -> Option<usize> {
 }
 
 #[test]
-fn names_what_differs_from_run_to_run() {
+fn values_that_differ_between_runs_become_placeholders() {
     let redactor = Redactor::default().hide("test_1", "[database]");
     let text = "id 019a0c1e-0000-7000-8000-00000000000A on test_1 at 2026-11-30T19:18:01.123456Z, \
                 019a0c1e-0000-7000-8000-00000000000b, 019A0c1e-0000-7000-8000-00000000000a, \

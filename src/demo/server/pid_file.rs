@@ -56,7 +56,7 @@ mod tests {
     }
 
     #[test]
-    fn a_starting_server_is_not_ready_and_a_torn_file_is_nothing() {
+    fn a_starting_server_is_not_ready_and_an_incomplete_file_is_ignored() {
         assert!(!PidFile::parse("4711\n/x\n17\n5432\n/x\n\n 1 0\nstarting\n").unwrap().ready);
         assert!(!PidFile::parse("4711\n/x\n17\n5432\n/x\n\n").unwrap().tcp);
         assert_eq!(PidFile::parse("4711\n/x\n17\n"), None);

@@ -23,9 +23,9 @@ on_every_era!(
     a_canary_can_be_asked_for_when_a_plan_is_applied,
     a_rate_is_kept,
     the_next_chunk_waits_while_the_backlog_is_too_large,
-    drift_stops_what_is_applied_too_late,
+    max_drift_stops_a_plan_whose_items_changed_since,
     in_production_many_messages_begin_with_a_canary,
-    who_watches_sees_the_end,
+    operation_watch_waits_until_the_messages_are_processed,
     what_failed_again_is_reported_with_its_error_and_the_next_command,
 );
 
@@ -187,7 +187,7 @@ async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
     assert!(output.stderr.contains("paused: more than 10 messages wait"), "{}", output.stderr);
 }
 
-async fn drift_stops_what_is_applied_too_late(db: TestDatabase) {
+async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
     fill(&db, 40).await;
     // Items refused at planning time do not count as drift.
     db.execute(
@@ -345,7 +345,7 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
     }
 }
 
-async fn who_watches_sees_the_end(db: TestDatabase) {
+async fn operation_watch_waits_until_the_messages_are_processed(db: TestDatabase) {
     fill(&db, 9).await;
     let operation = plan(&db);
     let watch = Whizbang::new(&db).args(["operation", "watch", &operation, "--every", "20ms", "-o", "json"]);

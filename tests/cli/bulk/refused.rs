@@ -7,7 +7,7 @@ use super::{OVERRIDES, fill, program, record_is_whole, replay, state, totals};
 use crate::support::database::TestDatabase;
 use crate::{on_every_era, on_newer_eras};
 
-on_newer_eras!(what_the_server_refuses_after_it_went_in_is_taken_back_whole);
+on_newer_eras!(an_item_that_the_server_refuses_halfway_is_rolled_back_completely);
 on_every_era!(
     a_decision_that_the_server_refuses_stops_no_other_of_its_chunk,
     a_replay_that_the_server_refuses_stops_no_other_of_its_chunk,
@@ -90,7 +90,7 @@ async fn a_replay_that_the_server_refuses_stops_no_other_of_its_chunk(db: TestDa
     assert_eq!(totals(&rest.run().expect_status(0)), [1, 1, 0, 0, 0]);
 }
 
-async fn what_the_server_refuses_after_it_went_in_is_taken_back_whole(db: TestDatabase) {
+async fn an_item_that_the_server_refuses_halfway_is_rolled_back_completely(db: TestDatabase) {
     fill(&db, 15).await;
     let (letter, _) = one(&db).await;
     refuse(&db, "UPDATE", "wh_dead_letters", &format!("OLD.dead_letter_id = '{letter}'")).await;

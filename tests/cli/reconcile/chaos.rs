@@ -63,7 +63,7 @@ async fn a_reconciler_killed_within_a_command_never_has_it_run_again() {
 }
 
 #[tokio::test]
-async fn a_dropped_completion_event_is_made_up_for_where_all_is_proved() {
+async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_confirm_it() {
     let (db, id) = paid("WAITING").await;
     let unpaid = checkout(2, "WAITING").times("-3h", "-2h").insert(&db).await;
     let config = format!("{}{COMPLETE}", by_policy("probe-and-complete"));
@@ -94,7 +94,7 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
 }
 
 #[tokio::test]
-async fn what_a_killed_reconciler_held_is_let_go_where_nothing_is_wrong_any_more() {
+async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_again() {
     let (db, id) = paid("PAID").await;
     let message = killed_while_it_holds(&db, &id, &[]).await;
     // It moves again, within a new deadline.
@@ -109,7 +109,7 @@ async fn what_a_killed_reconciler_held_is_let_go_where_nothing_is_wrong_any_more
 }
 
 #[tokio::test]
-async fn what_a_killed_reconciler_held_stays_held_where_the_saga_is_at_its_end() {
+async fn messages_held_by_a_killed_reconciler_stay_held_if_the_saga_has_ended() {
     let (db, id) = paid("PAID").await;
     killed_while_it_holds(&db, &id, &[]).await;
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'").await;

@@ -14,7 +14,7 @@ use crate::support::worker::Worker;
 
 on_era_e!(
     an_outbox_message_comes_back_as_it_was,
-    it_goes_back_to_its_place,
+    a_message_goes_back_to_its_place_in_the_stream,
     messages_of_one_call_keep_their_order,
     a_projection_item_comes_back_and_runs,
     a_replay_that_needs_the_service_is_refused_without_a_live_instance,
@@ -71,7 +71,7 @@ async fn an_outbox_message_comes_back_as_it_was(db: TestDatabase) {
     assert_eq!(dead_letter(&db, letter).await["recovery_status"], 3);
 }
 
-async fn it_goes_back_to_its_place(db: TestDatabase) {
+async fn a_message_goes_back_to_its_place_in_the_stream(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let mut all = Vec::new();
     for age in ["-40m", "-30m", "-20m", "-10m"] {

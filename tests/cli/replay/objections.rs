@@ -24,9 +24,9 @@ on_every_era_and_e!(
     a_projection_item_that_is_there_under_another_id_is_refused,
     a_projection_item_without_stream_or_event_is_refused,
     what_was_given_up_needs_override_disposition,
-    a_held_one_needs_no_flag,
-    who_holds_it_is_told,
-    a_recovered_one_tells_what_became_of_it,
+    a_held_dead_letter_needs_no_flag,
+    a_replay_says_who_holds_a_dead_letter_and_why,
+    refusing_a_recovered_dead_letter_says_where_its_message_is,
     a_recovery_that_did_not_end_is_explained,
     an_unknown_source_table_is_refused_by_name,
     a_missing_body_is_refused_by_name,
@@ -206,7 +206,7 @@ async fn what_was_given_up_needs_override_disposition(db: TestDatabase) {
     }
 }
 
-async fn a_held_one_needs_no_flag(db: TestDatabase) {
+async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
     for letter in
         [DeadLetter::alone().status(2), DeadLetter::alone().status(2).column("operator_disposition", 2)]
     {
@@ -216,7 +216,7 @@ async fn a_held_one_needs_no_flag(db: TestDatabase) {
     }
 }
 
-async fn who_holds_it_is_told(db: TestDatabase) {
+async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
     let id = db.insert(DeadLetter::alone()).await.to_string();
     let hold = ["dlq", "hold", &id, "--actor", "ann", "--reason", "the fix is not out", "--yes"];
     Whizbang::new(&db).args(hold).run().expect_status(0);
@@ -233,7 +233,7 @@ async fn who_holds_it_is_told(db: TestDatabase) {
     assert!(replay(&["--all"]).contains("1 skipped"));
 }
 
-async fn a_recovered_one_tells_what_became_of_it(db: TestDatabase) {
+async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone()).await;
     done(&db, letter, &[]);
     if db.era() >= Era::E {

@@ -18,7 +18,7 @@ on_every_era_and_e!(
     it_never_jumps_over_a_predecessor_in_back_off,
     without_a_gap_it_goes_to_the_tail_and_says_so,
     an_id_that_tells_no_order_goes_to_the_tail_and_says_so,
-    at_tail_is_asked_for,
+    at_tail_puts_a_message_at_the_end_of_its_stream,
     several_of_one_stream_keep_their_order,
     finished_rows_are_no_neighbours,
     rows_that_wait_for_coalescing_are_neighbours,
@@ -144,7 +144,7 @@ async fn an_id_that_tells_no_order_goes_to_the_tail_and_says_so(db: TestDatabase
     assert!(apart(&db, waiting, random).await > 0);
 }
 
-async fn at_tail_is_asked_for(db: TestDatabase) {
+async fn at_tail_puts_a_message_at_the_end_of_its_stream(db: TestDatabase) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     for id in [first, second, third] {

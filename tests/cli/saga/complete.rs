@@ -86,7 +86,7 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
 }
 
 #[tokio::test]
-async fn in_an_emergency_one_person_goes_on_and_that_is_marked() {
+async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
     let (db, id) = paid("WAITING").await;
     run(&db, &db.url(), &["saga", "complete", &id, "--yes", "--break-glass"]).expect_status(0);
     assert_eq!(state(&db).await, "COMPLETED");
@@ -95,7 +95,7 @@ async fn in_an_emergency_one_person_goes_on_and_that_is_marked() {
 }
 
 #[tokio::test]
-async fn where_the_policy_wants_it_a_compensation_takes_two_as_well() {
+async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
     let (db, id) = paid("PAID").await;
     let set = ["policy", "set", "compensate", "--over", "0", "--reason", "money", "--yes"];
     Whizbang::new(&db).args(set).run().expect_status(0);

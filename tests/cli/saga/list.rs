@@ -100,7 +100,7 @@ query = "SELECT 1 AS saga_id, 'soon' AS deadline, '2026-11-30 12:00'::timestamp 
 }
 
 #[tokio::test]
-async fn a_query_that_fails_takes_nothing_from_the_others() {
+async fn a_failing_query_does_not_hide_the_other_sagas() {
     let db = database().await;
     checkout(1, "PAID").insert(&db).await;
     let config = format!("{CONFIG}\n[saga.broken]\nquery = 'SELECT id AS saga_id FROM gone'\n");
@@ -114,7 +114,7 @@ async fn a_query_that_fails_takes_nothing_from_the_others() {
 }
 
 #[tokio::test]
-async fn a_query_of_the_configuration_changes_nothing_and_has_its_own_time() {
+async fn a_configured_query_is_read_only_and_has_its_own_timeout() {
     let db = database().await;
     db.execute("CREATE SEQUENCE orders_svc.numbers").await;
     let config = "[saga.a]\nquery = \"SELECT nextval('numbers') AS saga_id\"";
@@ -135,7 +135,7 @@ async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
 }
 
 #[tokio::test]
-async fn a_section_for_a_profile_holds_for_no_other() {
+async fn a_saga_section_applies_only_to_its_profiles() {
     let db = database().await;
     checkout(1, "PAID").insert(&db).await;
     let profile = |name: &str| format!("[profile.{name}]\nurl = \"{}\"\n", db.url());

@@ -14,7 +14,7 @@ use crate::support::row::Row;
 on_every_era!(
     any_id_leads_to_its_stream,
     an_id_that_leads_nowhere_is_not_called_free,
-    a_lane_that_nothing_blocks_takes_two_lines,
+    a_table_in_which_the_stream_is_not_blocked_takes_two_lines,
     commands_name_the_schema_that_was_given,
     the_where_flag_leads_from_an_order_to_its_stream,
 );
@@ -55,7 +55,7 @@ async fn an_id_that_leads_nowhere_is_not_called_free(db: TestDatabase) {
     }
 }
 
-async fn a_lane_that_nothing_blocks_takes_two_lines(db: TestDatabase) {
+async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
     let inbox = db.insert(Row::inbox().stream(stream).at("-9m")).await;

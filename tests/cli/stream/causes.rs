@@ -15,9 +15,9 @@ on_every_era!(
     an_expired_lease_is_explained_by_its_instance,
     without_an_instance_nothing_is_claimed,
     a_row_that_no_rule_explains_shows_its_columns,
-    a_park_of_ours_is_named,
+    a_parked_row_shows_who_parked_it_and_why,
     a_parked_occurrence_is_distinguished_from_a_failed_one,
-    a_role_that_may_not_read_our_records_is_served,
+    causes_are_shown_to_a_role_that_may_not_read_our_records,
 );
 
 async fn an_expired_lease_is_explained_by_its_instance(db: TestDatabase) {
@@ -54,7 +54,7 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
 }
 
-async fn a_park_of_ours_is_named(db: TestDatabase) {
+async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     Whizbang::new(&db)
@@ -91,7 +91,7 @@ async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase
     );
 }
 
-async fn a_role_that_may_not_read_our_records_is_served(db: TestDatabase) {
+async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDatabase) {
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
     let (role, url) = db.create_role().await;

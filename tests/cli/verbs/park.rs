@@ -22,7 +22,7 @@ on_every_era_and_e!(
     a_parked_row_is_not_parked_again,
     unpark_goes_back_to_the_schedule_from_before,
     a_row_that_others_parked_is_claimable_now,
-    who_parked_a_row_is_named_to_whoever_lets_it_run,
+    retry_and_unpark_say_who_parked_the_row,
     a_row_that_changed_since_our_park_does_not_count_as_parked,
     a_park_that_was_ended_is_credited_to_nobody,
     unpark_refuses_a_row_at_the_cap,
@@ -175,7 +175,7 @@ async fn a_row_that_others_parked_is_claimable_now(db: TestDatabase) {
     }
 }
 
-async fn who_parked_a_row_is_named_to_whoever_lets_it_run(db: TestDatabase) {
+async fn retry_and_unpark_say_who_parked_the_row(db: TestDatabase) {
     let told = "ada parked it";
     for verb in ["retry", "unpark"] {
         for by_id in [true, false] {

@@ -26,7 +26,7 @@ on_every_era_and_e!(
     the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
     the_generation_is_that_of_the_newest_dead_letter,
     without_a_generation_one_must_be_given,
-    a_row_that_the_function_destroys_is_put_back,
+    a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it,
     the_row_is_recorded_as_it_was,
     a_dry_run_names_no_dead_letter,
     an_earlier_dead_letter_that_brings_it_back_is_reported,
@@ -299,7 +299,7 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
     }
 }
 
-async fn a_row_that_the_function_destroys_is_put_back(db: TestDatabase) {
+async fn a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it(db: TestDatabase) {
     generation(&db).await;
     let (good, bad) = (db.insert(Row::outbox()).await, db.insert(Row::outbox().failed(ERROR)).await);
     let raising = db.insert(Row::outbox()).await;

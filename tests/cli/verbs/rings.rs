@@ -13,7 +13,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 use crate::{on_eras, on_every_era};
 
-on_every_era!(the_owner_of_the_stream_is_notified, nobody_is_notified_for_rows_that_wait_for_nothing);
+on_every_era!(the_owner_of_the_stream_is_notified, promoting_a_row_that_blocks_nothing_notifies_no_worker);
 on_eras!([era_d D, era_e E, era_e_plus EPlus] what_the_service_queued_is_sent_after_the_commit);
 
 /// Listens for notifications to some instances.
@@ -95,7 +95,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     assert!(item(&output)["message"].as_str().unwrap().contains("no instance of the service is alive"));
 }
 
-async fn nobody_is_notified_for_rows_that_wait_for_nothing(db: TestDatabase) {
+async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase) {
     let owner = db.insert(live_instance()).await;
     let mut bells = Bells::of(&db, &[owner]).await;
     for row in [Row::inbox(), Row::outbox().column("stream_id", json!(null))] {

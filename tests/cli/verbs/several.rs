@@ -11,7 +11,7 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
 on_every_era_and_e!(
-    rows_that_go_together_free_what_is_behind_them_all,
+    rows_that_are_promoted_together_free_their_common_followers,
     a_row_that_is_refused_still_keeps_the_others_waiting,
     rows_that_are_let_go_together_do_not_block_each_other,
     a_row_that_goes_back_to_a_later_time_still_blocks,
@@ -39,7 +39,7 @@ fn warnings(output: &Output) -> Vec<String> {
     output.json()["data"].as_array().unwrap().iter().map(|item| item["warnings"].to_string()).collect()
 }
 
-async fn rows_that_go_together_free_what_is_behind_them_all(db: TestDatabase) {
+async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDatabase) {
     for row in [Row::outbox as fn() -> Row, Row::perspective_event] {
         let [first, second] = stream(&db, || row().parked(), row).await;
         for dry in [&["--dry-run"][..], &[]] {

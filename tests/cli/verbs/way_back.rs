@@ -8,12 +8,12 @@ use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
 on_every_era_and_e!(
-    an_id_in_two_tables_is_taken_back_in_its_own,
-    the_way_back_names_the_service,
+    undo_changes_only_the_original_table_if_an_id_is_in_two,
+    the_undo_command_names_the_service,
     the_undo_command_repeats_the_url_without_its_password,
 );
 
-async fn an_id_in_two_tables_is_taken_back_in_its_own(db: TestDatabase) {
+async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabase) {
     for verb in [&["park"][..], &["unpark"], &["retry"]] {
         let id = db.insert(Row::outbox().scheduled_in("1h")).await;
         db.insert(Row::inbox().id(id)).await;
@@ -37,7 +37,7 @@ async fn an_id_in_two_tables_is_taken_back_in_its_own(db: TestDatabase) {
     assert_eq!(state(&db, WorkTable::Inbox, id, "message_id").await, Some(text(id)));
 }
 
-async fn the_way_back_names_the_service(db: TestDatabase) {
+async fn the_undo_command_names_the_service(db: TestDatabase) {
     let ids = [db.insert(Row::outbox().parked()).await, db.insert(Row::outbox().parked()).await].map(text);
     let output = change(&db, 0, &["retry", &ids[0], &ids[1], "--schema", "orders_svc"]);
     let back = output.way_back();
