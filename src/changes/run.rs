@@ -106,6 +106,9 @@ pub async fn run(
         // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
         expect(count, flags.expect.map(|_| count), bulk, change.counted)?;
+        if change.production && change.applies_now {
+            bulk.pace.require_canary_choice(action, &change.pace, count)?;
+        }
     }
     if !change.applies_now {
         return change.preview(context).await;
@@ -185,7 +188,9 @@ impl<'a> Change<'a> {
     ) -> Result<Self> {
         let why = reason(context, flags)?;
         let applies_now = !flags.dry_run && !bulk.plan_only;
-        let named = chosen.few(bulk.chunk.unwrap_or(CHUNK)).filter(|_| !bulk.plan_only);
+        let named = chosen
+            .few(bulk.chunk.unwrap_or(CHUNK))
+            .filter(|ids| !bulk.plan_only && !bulk.pace.holds_back(ids.len()));
         let ids = named.iter().copied().flatten().map(Uuid::to_string);
         let request = Request {
             operation_id: Uuid::now_v7(),
@@ -263,8 +268,7 @@ impl<'a> Change<'a> {
             return self.at_once(tx, claims, OnLocked::Defer).await;
         }
         if self.production && self.applies_now {
-            let count = i64::try_from(count).unwrap_or(i64::MAX);
-            bulk.pace.is_decided(verb.action(), pace, count)?;
+            bulk.pace.require_canary_choice(verb.action(), pace, count)?;
         }
         let canary = match pace.canary {
             Some(count) => choose_canary(tx, count).await?,

@@ -20,7 +20,7 @@ use crate::store::record::bulk::{self, Operation};
 use crate::store::record::outcomes;
 
 /// In production, a larger replay needs `--canary` or `--no-canary`.
-const CANARY_IN_PRODUCTION: i64 = 1_000;
+const CANARY_IN_PRODUCTION: u64 = 1_000;
 /// The default of `--canary-wait`.
 const CANARY_WAIT: Duration = Duration::from_secs(300);
 /// The default of `--stop-on-refailure`, in per cent. It applies only with a canary.
@@ -99,10 +99,15 @@ impl PaceFlags {
         Ok(pace)
     }
 
+    /// Whether a limit is below `count`, so that these items must not be changed in one transaction.
+    pub fn holds_back(&self, count: usize) -> bool {
+        [self.canary, self.rate, self.max_waiting].into_iter().flatten().any(|limit| (limit as usize) < count)
+    }
+
     /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded by mistake.
-    pub fn is_decided(&self, action: Action, pace: &Pace, count: i64) -> Result<()> {
+    pub fn require_canary_choice(&self, action: Action, pace: &Pace, count: u64) -> Result<()> {
         let many = action == Action::Replay && count > CANARY_IN_PRODUCTION;
-        if !many || pace.canary.is_some() || self.no_canary {
+        if !many || pace.canary.is_some() || self.canary.is_some() || self.no_canary {
             return Ok(());
         }
         Err(Error::usage(format!(

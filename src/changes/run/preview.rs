@@ -119,8 +119,9 @@ impl Change<'_> {
             || self.bulk.max_items.is_some();
         let mut approval = approval(context.console, count, counted);
         approval.retain(|flag| flag != "--yes" || !self.flags.yes);
-        let members = i64::try_from(count).unwrap_or(i64::MAX);
-        if self.production && self.bulk.pace.is_decided(self.verb.action(), &self.pace, members).is_err() {
+        if self.production
+            && self.bulk.pace.require_canary_choice(self.verb.action(), &self.pace, count).is_err()
+        {
             approval.push("--canary 50 or --no-canary".to_owned());
         }
         let also = if awaits && !self.flags.break_glass { &[second_person::NEEDED][..] } else { &[] };

@@ -77,7 +77,7 @@ impl Apply {
         }
         let pace = self.pace.pace(action, &operation.parameters)?;
         if context.settings.is_production() {
-            self.pace.is_decided(action, &pace, left)?;
+            self.pace.require_canary_choice(action, &pace, left.unsigned_abs())?;
         }
         let request = take_up(context, (self.id, action, &operation), &self.change).await?;
         // The dead letters could not be reserved until a second person had approved the plan.

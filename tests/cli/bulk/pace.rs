@@ -21,6 +21,7 @@ on_every_era!(
     a_canary_is_spread_over_streams_and_signatures,
     a_skipped_item_does_not_count_as_a_canary,
     a_canary_can_be_asked_for_when_a_plan_is_applied,
+    a_canary_holds_back_ids_as_it_does_what_a_filter_finds,
     a_rate_is_kept,
     the_next_chunk_waits_while_the_backlog_is_too_large,
     max_drift_stops_a_plan_whose_items_changed_since,
@@ -160,6 +161,17 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
     program(&db, &["dlq", "hold", "--all", "--canary", "5", "--yes"]).run().expect_status(2);
 }
 
+async fn all_ids(db: &TestDatabase) -> String {
+    db.scalar("SELECT string_agg(dead_letter_id::text, E'\\n') FROM wh_dead_letters").await
+}
+
+async fn a_canary_holds_back_ids_as_it_does_what_a_filter_finds(db: TestDatabase) {
+    fill(&db, 30).await;
+    let replay = program(&db, &["replay", "-", "--yes", "--canary", "5", "--canary-wait", "1s"]);
+    let output = replay.args(OVERRIDES).stdin(all_ids(&db).await).run().expect_status(3);
+    assert_eq!((totals(&output), state(&db).await), ([30, 5, 0, 0, 25], (5, 5)));
+}
+
 async fn a_rate_is_kept(db: TestDatabase) {
     fill(&db, 30).await;
     let begun = Instant::now();
@@ -219,19 +231,24 @@ async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
     fill(&db, 1_001).await;
     let config =
         format!("[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n", db.url());
+    let ids = all_ids(&db).await;
     let run = |args: &[&str]| {
         Whizbang::new(&db)
             .without_env("WHIZBANG_DATABASE_URL")
             .config(&config)
-            .args(["--profile", "live", "replay", "--all", "--max-items", "2000", "--reason", "r", "--yes"])
+            .args(["--profile", "live", "replay", "--max-items", "2000", "--reason", "r", "--yes"])
             .args(args.iter().copied())
+            .stdin(ids.clone())
             .run()
     };
-    let refused = run(&[]).expect_status(2);
-    assert!(refused.stderr.contains("--no-canary"), "{}", refused.stderr);
+    for selection in [&["--all"][..], &["-", "--chunk", "2000"]] {
+        let refused = run(selection).expect_status(2);
+        assert!(refused.stderr.contains("--no-canary"), "{}", refused.stderr);
+    }
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
     db.execute("DELETE FROM whizbang_operator.policy").await;
-    run(&["--canary", "3", "--canary-wait", "1s", "--allow-out-of-order", "--allow-lossy"]).expect_status(3);
+    run(&["--all", "--canary", "3", "--canary-wait", "1s", "--allow-out-of-order", "--allow-lossy"])
+        .expect_status(3);
     assert_eq!(state(&db).await, (3, 3));
 }
 
