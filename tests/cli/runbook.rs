@@ -118,6 +118,9 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     );
     let whole = Whizbang::new(&db).args(["audit", "verify"]).run();
     whole.expect_status(0);
+    let undo = ["undo", summary["operation_id"].as_str().unwrap(), "--reason", "mistake", "--yes"];
+    let refused = Whizbang::new(&db).args(undo).run().expect_status(6);
+    assert!(refused.stderr.contains("each of its steps is a change of its own"), "{}", refused.stderr);
 }
 
 #[tokio::test]

@@ -107,10 +107,24 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
             "the images are gone; the record of what was done to which message is not",
             format!("{} tells what was done, by whom and why", command!("audit list")),
         ),
-        _ => (
+        Action::Runbook => (
+            "each of its steps is a change of its own",
+            format!("{} lists them; take back the last one first", command!("audit list")),
+        ),
+        Action::Acknowledge => {
+            let name = parameters["check"].as_str().unwrap_or("NAME");
+            (
+                "it ends by itself",
+                format!("{} ends it now", command!("check --ack {name} --until +1s --reason '..'")),
+            )
+        }
+        Action::Migrate => (
             "schema whizbang_operator holds the record of all changes, this one too, and is only built on",
             "restore a backup of the database where it has to go".to_owned(),
         ),
+        _ => {
+            ("it only added to the record", format!("{} tells what was decided", command!("audit show {id}")))
+        }
     };
     let name = action.name();
     Error::new(ExitStatus::Conflict, format!("'{name}' cannot be taken back: {why}")).hint(instead)
