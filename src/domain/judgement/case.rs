@@ -1,5 +1,7 @@
 //! The input of a judgement.
 
+use std::rc::Rc;
+
 use super::{Limits, status};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::{self, ErrorSignature, exception_messages, signature};
@@ -26,6 +28,8 @@ pub struct Case<'a> {
     /// letter's attempts.
     pub attempts: Option<i32>,
     pub error: Option<&'a str>,
+    /// The exception messages in the error text, in lower case. Many rules search them.
+    pub messages: Rc<[String]>,
     /// The HTTP-like status in the error text.
     pub status: Option<u16>,
     /// The exception types in the error text, innermost first.
@@ -46,12 +50,15 @@ impl<'a> Case<'a> {
     /// A case with only an error text.
     pub fn of(error: Option<&'a str>, now: Instant) -> Self {
         let error = error.filter(|text| !text.trim().is_empty());
+        let messages = error.map(exception_messages).unwrap_or_default();
+        let messages: Rc<[String]> = messages.into_iter().map(str::to_ascii_lowercase).collect();
         Self {
             message_type: None,
             reason: None,
             attempts: None,
             error,
-            status: error.and_then(status::status),
+            status: status::status(&messages),
+            messages,
             exceptions: error.map(signature::exception_types).unwrap_or_default(),
             signature: error.and_then(signature),
             dead: false,
@@ -85,14 +92,12 @@ impl<'a> Case<'a> {
 
     /// Finds one of `words` in the exception messages, ignoring case.
     pub(super) fn says(&self, words: &[&'static str]) -> Option<&'static str> {
-        let messages: Vec<String> =
-            exception_messages(self.error?).into_iter().map(str::to_ascii_lowercase).collect();
-        words.iter().copied().find(|words| messages.iter().any(|message| message.contains(words)))
+        words.iter().copied().find(|words| self.messages.iter().any(|message| message.contains(words)))
     }
 
     /// Finds an exception with one of these names. A name with a dot is fully qualified.
     pub(super) fn threw(&self, names: &[&str]) -> Option<&'a str> {
-        let is = |kind: &str| names.iter().any(|name| *name == kind || *name == simple(kind));
+        let is = |kind: &str| names.contains(&kind) || names.contains(&simple(kind));
         self.exceptions.iter().copied().find(|kind| is(kind))
     }
 }

@@ -159,19 +159,19 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 }
 
 fn at_most_once(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
-    let what = transient_evidence(case).filter(|_| case.once)?;
+    let what = case.once.then(|| transient_evidence(case))??;
     Some((Verdict::Probe, format!("{what}, but it may run once only")))
 }
 
 fn past_deadline(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
+    case.deadline.filter(|deadline| *deadline <= case.now)?;
     let what = transient_evidence(case)?;
-    let late = case.deadline.is_some_and(|deadline| deadline <= case.now);
-    late.then(|| (limits.after_retries, format!("{what}, and the deadline has passed")))
+    Some((limits.after_retries, format!("{what}, and the deadline has passed")))
 }
 
 fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let what = transient_evidence(case)?;
-    match (case.breaker?, case.deadline) {
+    let (breaker, what) = (case.breaker?, transient_evidence(case)?);
+    match (breaker, case.deadline) {
         (Breaker::HalfOpen, _) => {
             Some((Verdict::Probe, format!("{what}, and the breaker lets one try through")))
         }
@@ -184,7 +184,7 @@ fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
 }
 
 fn out_of_attempts(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
-    let what = transient_evidence(case).filter(|_| case.used_up(limits))?;
+    let what = case.used_up(limits).then(|| transient_evidence(case))??;
     Some((Verdict::Retry, format!("{what}{}", tried(case, limits))))
 }
 

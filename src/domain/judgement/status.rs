@@ -1,7 +1,5 @@
 //! The HTTP-like status in an error text.
 
-use crate::domain::signature::exception_messages;
-
 /// Reason phrases that mark the preceding number as a status.
 const PHRASES: [&str; 23] = [
     "bad request",
@@ -64,15 +62,14 @@ const GRPC: [(&str, u16); 13] = [
 /// How many characters before a number are examined.
 const BEFORE: usize = 40;
 
-/// Finds a status from 400 to 599 in the exception messages, innermost first. Stack frames are not searched.
+/// Finds a status from 400 to 599 in the first of the lower-case messages that has one.
 ///
 /// A number only counts after words such as `status code`, or before its reason phrase.
-pub(super) fn status(text: &str) -> Option<u16> {
-    exception_messages(text).iter().find_map(|message| in_message(message))
+pub(super) fn status(messages: &[String]) -> Option<u16> {
+    messages.iter().find_map(|message| in_message(message))
 }
 
-fn in_message(message: &str) -> Option<u16> {
-    let lower = message.to_ascii_lowercase();
+fn in_message(lower: &str) -> Option<u16> {
     let bytes = lower.as_bytes();
     let word = |at: usize| bytes.get(at).is_some_and(|byte| byte.is_ascii_alphanumeric() || *byte == b'_');
     let number = |at: usize| {
@@ -89,10 +86,10 @@ fn in_message(message: &str) -> Option<u16> {
         if part(bytes.get(at + 3), bytes.get(at + 4)) || part(before, farther) {
             return None;
         }
-        (introduced(&lower, at) || followed(&lower[at + 3..])).then_some(status)
+        (introduced(lower, at) || followed(&lower[at + 3..])).then_some(status)
     };
     let of_http = bytes.iter().enumerate().filter(|(_, byte)| matches!(byte, b'4' | b'5'));
-    of_http.map(|(at, _)| at).find_map(number).or_else(|| of_grpc(&lower))
+    of_http.map(|(at, _)| at).find_map(number).or_else(|| of_grpc(lower))
 }
 
 fn introduced(lower: &str, at: usize) -> bool {

@@ -355,7 +355,7 @@ fn a_number_is_a_status_only_where_it_is_called_one() {
         ),
         ("Shop.AException: status 500\n ---> Shop.BException: no\n   at A.B()", Some(500)),
     ] {
-        assert_eq!(status::status(text), expected, "{text}");
+        assert_eq!(Case::of(Some(text), NOW).status, expected, "{text}");
     }
 }
 

@@ -191,7 +191,7 @@ pub(in crate::store) async fn dead_letters(
     let cases = |sql, keys: Admitted| filters::dead_letters(sql, filter, &keys, seen);
     let all = cases(on_dead_letters!("service/judged/dead_letters.sql"), Admitted::ANY);
     let which = |keys| cases(on_dead_letters!("service/judged/which_dead_letters.sql"), keys);
-    let once = |keys| cases(on_dead_letters!("service/judged/once_dead_letters.sql"), keys);
+    let once = cases(on_dead_letters!("service/judged/once_dead_letters.sql"), Admitted::ANY);
     let found =
         judged(tx, CaseRequest { filter: &filter.messages, counts }, true, all, (which, once)).await?;
     let admitted = found.admitted(&filter.messages);
@@ -208,7 +208,7 @@ pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter
         on_work_rows!(tx.capabilities(), "service/judged/which_work_rows.sql"),
         on_work_rows!(tx.capabilities(), "service/judged/once_work_rows.sql"),
     ];
-    let (which, once) = (|keys| cases(which, keys), |keys| cases(once, keys));
+    let (which, once) = (|keys| cases(which, keys), cases(once, Admitted::ANY));
     let asked = CaseRequest { filter: &filter.messages, counts: false };
     let found = judged(tx, asked, false, all, (which, once)).await?;
     Ok(found.admitted(&filter.messages))
@@ -219,7 +219,7 @@ async fn judged(
     asked: CaseRequest<'_>,
     dead: bool,
     all: Statement<'static>,
-    (which, once): (impl FnOnce(Admitted) -> Statement<'static>, impl FnOnce(Admitted) -> Statement<'static>),
+    (which, once): (impl FnOnce(Admitted) -> Statement<'static>, Statement<'static>),
 ) -> Result<JudgedCases> {
     let mut found = JudgedCases::default();
     if !asked.filter.is_judged() && !asked.counts {
@@ -248,8 +248,8 @@ async fn judged(
     }
     found.once.retain(|_, exception| asked.counts || exception.changes_match(asked.filter));
     if !found.once.is_empty() {
-        let keys = Admitted(Some(found.once.keys().cloned().collect()));
-        let rows: Vec<Scheduled> = tx.rows("look for what may run once only", once(keys)).await?;
+        // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys are compared here.
+        let rows: Vec<Scheduled> = tx.rows("look for what may run once only", once).await?;
         for Scheduled { key, source_table, occurrence } in
             rows.iter().filter(|row| row.occurrence.runs_once())
         {
