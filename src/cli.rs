@@ -147,13 +147,19 @@ impl Command {
 
     /// Runs a command on the database.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        if self.may_read_a_part() {
+        let may_read_a_part = self.may_read_a_part();
+        if may_read_a_part {
             let for_people = context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
             commands::depth::choose(context, for_people)?;
         }
-        let status = Box::pin(self.dispatch(context)).await?;
-        commands::depth::warn(context);
-        Ok(status)
+        match Box::pin(self.dispatch(context)).await {
+            Ok(status) => {
+                commands::depth::warn(context);
+                Ok(status)
+            }
+            Err(error) if may_read_a_part => Err(commands::depth::suggest_quick(context, error)),
+            Err(error) => Err(error),
+        }
     }
 
     /// Whether a part of a very large table can answer the command. This is never so for a change.

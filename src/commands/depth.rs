@@ -1,7 +1,7 @@
 //! Decides how much of very large tables a report reads, and tells what it left out.
 
 use crate::context::Context;
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::store::Depth;
 
 /// The bound that keeps a report well under a second.
@@ -9,10 +9,7 @@ const ROWS: i32 = 200_000;
 
 /// People get an answer at once. Scripts get a complete one, unless they give `--quick`.
 pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
-    let flags = &context.globals.output;
-    // With any of these flags, the exit code says something about all rows.
-    let decides = context.argv.iter().any(|word| word.starts_with("--fail-if-"));
-    if flags.thorough || decides || !(flags.quick || for_people) {
+    if needs_all_rows(context) || !(context.globals.output.quick || for_people) {
         return Ok(());
     }
     let rows = match context.env.var("WHIZBANG_QUICK_ROWS").map(str::parse::<i32>) {
@@ -22,6 +19,23 @@ pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
     };
     context.store.set_depth(Depth::Bounded(rows));
     Ok(())
+}
+
+/// With any `--fail-if-*` flag, the exit code says something about all rows.
+fn needs_all_rows(context: &Context<'_>) -> bool {
+    context.globals.output.thorough || context.argv.iter().any(|word| word.starts_with("--fail-if-"))
+}
+
+/// Names `--quick` in the error of a report that ran out of time only because scripts get everything by default.
+pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
+    let would_help =
+        context.store.depth() == Depth::Complete && !context.globals.output.quick && !needs_all_rows(context);
+    match error.status() {
+        ExitStatus::Timeout if would_help => {
+            error.hint("if a table is very large, `--quick` reads a part of it and says what it left out")
+        }
+        _ => error,
+    }
 }
 
 /// The sentence that says what was left out, if anything was.

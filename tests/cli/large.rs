@@ -79,6 +79,33 @@ async fn a_search_stops_at_the_end_of_its_part(db: TestDatabase) {
     assert!(run(&db, "dlq histogram --error-contains nothing").stderr.contains(WARNING));
 }
 
+/// Makes it take 50 ms to read the type of a dead letter, as if many rows lay between two of them.
+async fn slow_down_types(db: &TestDatabase) {
+    let columns: String = db
+        .scalar(
+            "SELECT string_agg(CASE attname WHEN 'message_type' THEN 'slowly(message_type) AS message_type'
+                                            ELSE attname::text END, ', ')
+             FROM pg_attribute WHERE attrelid = 'wh_dead_letters'::regclass AND attnum > 0 AND NOT attisdropped",
+        )
+        .await;
+    db.execute(&format!(
+        "CREATE FUNCTION slowly(text) RETURNS text STABLE LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.05); RETURN $1; END';
+         ALTER TABLE wh_dead_letters RENAME TO stored;
+         CREATE VIEW wh_dead_letters AS SELECT {columns} FROM stored;
+         UPDATE pg_class SET reltuples = 1e7 WHERE relname = 'wh_dead_letters'"
+    ))
+    .await;
+}
+
+#[tokio::test]
+async fn a_complete_reading_that_runs_out_of_time_names_the_quick_one() {
+    let db = filled().await;
+    slow_down_types(&db).await;
+    let count = "dlq histogram --by type -o json --statement-timeout 1s";
+    let notes = run(&db, count).expect_status(10).stderr;
+    assert!(notes.contains("`--quick`"), "{notes}");
+}
+
 #[tokio::test]
 async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
     let db = filled().await;

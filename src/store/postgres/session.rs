@@ -136,6 +136,10 @@ impl Store {
         self.bounds = Bounds::new(depth);
     }
 
+    pub fn depth(&self) -> Depth {
+        self.bounds.depth
+    }
+
     /// What bounded reads have left out so far.
     pub fn left_out(&self) -> Vec<String> {
         self.bounds.left_out()
