@@ -1,21 +1,24 @@
 -- with: service/work_rows/passing_*.sql
--- Counts the failed rows of one work table by the attribute in $18.
+-- Counts the failed rows of one work table by the attribute in $18. A number becomes text only once for each group.
 -- $18 what to group by  $19 age bucket bounds  $20 group by error texts as well  $21 their length
-SELECT row.key, row.error, count(*) AS count, min(row.created_at) AS oldest, max(row.created_at) AS newest
+SELECT coalesce(row.number::text, row.word) AS key, row.error,
+       count(*) AS count, min(row.created_at) AS oldest, max(row.created_at) AS newest
 FROM (
     SELECT
         p.created_at,
         CASE $18
-            WHEN 'reason' THEN p.failure_reason::text
-            WHEN 'attempts' THEN p.tries::text
+            WHEN 'reason' THEN p.failure_reason
+            WHEN 'attempts' THEN p.tries
+            WHEN 'age' THEN width_bucket(p.created_at, $19::timestamptz[])
+        END AS number,
+        CASE $18
             WHEN 'type' THEN coalesce(p.message_type, p.perspective_name)
             WHEN 'destination' THEN p.destination
             WHEN 'table' THEN p.source_table
             WHEN 'tenant' THEN p.tenant
-            WHEN 'age' THEN width_bucket(p.created_at, $19::timestamptz[])::text
-        END AS key,
+        END AS word,
         CASE WHEN $20 THEN left(p.error, $21) END AS error
     FROM passing AS p
     WHERE (p.status & 32768) = 32768
 ) AS row
-GROUP BY row.key, row.error
+GROUP BY row.number, row.word, row.error
