@@ -44,6 +44,12 @@ pub const MESSAGES: Answer =
 pub const COUNTS: Answer =
     Answer { psql: |rows| column(rows, 1), program: |report| fields(&report["data"], &["count"]) };
 
+/// The same, with how many of each group need a person. Groups of one size may come in any order.
+pub const COUNTS_AND_NEEDS: Answer = Answer {
+    psql: |rows| sorted(rows.iter().map(|row| format!("{} {}", &row[1], &row[2])).collect()),
+    program: |report| sorted(fields(&report["data"], &["count", "needs_you"])),
+};
+
 /// Streams with their heads.
 pub const HEADS: Answer = Answer {
     psql: |rows| {
@@ -127,6 +133,11 @@ pub const CHECK: Answer = Answer {
         vec![format!("{} {}", value("poison"), value("dead-letters"))]
     },
 };
+
+fn sorted(mut lines: Vec<String>) -> Vec<String> {
+    lines.sort();
+    lines
+}
 
 fn column(rows: &[csv::StringRecord], number: usize) -> Vec<String> {
     rows.iter().map(|row| row[number].to_owned()).collect()

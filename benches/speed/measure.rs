@@ -85,7 +85,13 @@ const CASES: &[Case] = &[
         query!("stream_blocked_one" by era),
         answers::HEAD,
     ),
-    case("dlq histogram", &["dlq", "histogram"], Subject::None, query!("dlq_histogram"), answers::COUNTS),
+    case(
+        "dlq histogram",
+        &["dlq", "histogram"],
+        Subject::None,
+        query!("dlq_histogram"),
+        answers::COUNTS_AND_NEEDS,
+    ),
     case(
         "poison histogram",
         &["poison", "histogram"],
