@@ -415,6 +415,18 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     assert_eq!(records(&db).await, 1);
 }
 
+#[tokio::test]
+async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let message = Uuid::now_v7();
+    let first = db.insert(DeadLetter::outbox().source(message).at("-3m").status(2)).await;
+    db.insert(DeadLetter::outbox().source(message).at("-2m").status(2).column("operator_disposition", 2))
+        .await;
+    db.insert(DeadLetter::inbox().source(message).at("-1m")).await;
+    let refused = run(&db, &["retry-by-service", &first.to_string(), "-o", "json"]).expect_status(6);
+    assert_eq!(refused.json()["data"][0]["code"], "other-incarnation");
+}
+
 async fn a_broken_audit_stops_every_change(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     db.execute("SET session_replication_role = replica; DELETE FROM whizbang_operator.audit_head").await;

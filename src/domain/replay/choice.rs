@@ -21,13 +21,13 @@ pub struct Candidate {
     /// Schemas that have the same dead letter, unrecovered.
     pub copies: Vec<String>,
     /// The service no longer recovers it, because the message has a newer dead letter.
-    pub settled: bool,
+    pub superseded: bool,
 }
 
 impl Candidate {
     /// Whether replaying it takes an override.
     fn is_out_of_play(&self) -> bool {
-        self.settled || given_up(&self.letter)
+        self.superseded || given_up(&self.letter)
     }
 }
 

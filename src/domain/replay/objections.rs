@@ -145,7 +145,7 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
 ///
 /// Before era E, both would be marked as recovered. Giving the older one up later does not change what happened.
 fn recovered_instead(facts: &Facts, rules: Rules) -> Option<Uuid> {
-    let superseded = facts.choice.chosen.settled || rules.follows_message && facts.details.tried;
+    let superseded = facts.choice.chosen.superseded || rules.follows_message && facts.details.tried;
     facts.choice.recovered_since.filter(|_| superseded)
 }
 

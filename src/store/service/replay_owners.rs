@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::dead_letters::{self, UnreadableLetter};
 use crate::domain::dead_letter::DeadLetter;
-use crate::domain::replay::choice::Candidate;
+use crate::domain::replay::choice::{Candidate, replay_table};
 use crate::domain::replay::ownership::Evidence;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
@@ -70,18 +70,20 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     let mut evidence = evidence_here(tx, &letters, &mut found).await?;
     evidence_elsewhere(tx, &letters, &found.events, &mut evidence).await?;
     let service = tx.capabilities().service.clone();
-    let settles = tx.capabilities().recovery().follows_message;
-    let mut newest: BTreeMap<Uuid, (Instant, Uuid)> = BTreeMap::new();
+    let has_trigger = tx.capabilities().recovery().follows_message;
+    // One id can die in the outbox and in the inbox, and those deaths have nothing to do with each other (facts §6.24).
+    let work = |letter: &DeadLetter| (letter.source_id, replay_table(letter));
+    let mut newest: BTreeMap<_, (Instant, Uuid)> = BTreeMap::new();
     for letter in &letters {
-        let died = newest.entry(letter.source_id).or_insert((Instant::NegInfinity, Uuid::nil()));
+        let died = newest.entry(work(letter)).or_insert((Instant::NegInfinity, Uuid::nil()));
         *died = (*died).max((letter.dead_lettered_at, letter.dead_letter_id));
     }
     for letter in letters {
         // A trigger holds a dead letter once a newer one of the same message supersedes it (facts §6.32).
-        let settled = settles
+        let superseded = has_trigger
             && letter.recovery_status == RecoveryStatus::HELD
             && letter.disposition == Disposition::HOLD_INDEFINITELY
-            && newest.get(&letter.source_id).is_some_and(|(_, id)| *id != letter.dead_letter_id);
+            && newest.get(&work(&letter)).is_some_and(|(_, id)| *id != letter.dead_letter_id);
         let known = evidence.remove(&letter.dead_letter_id).unwrap_or_default();
         let (owner, why) = known.judge(&service);
         found.messages.insert(letter.dead_letter_id, letter.source_id);
@@ -90,7 +92,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             owner,
             evidence: why,
             copies: known.copies,
-            settled,
+            superseded,
         });
     }
     found.candidates.sort_by_key(|candidate| (candidate.letter.source_id, candidate.letter.dead_letter_id));
