@@ -25,8 +25,8 @@ use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::dead_letters::{self, LetterMatches};
+use crate::store::service::notify::{self, Notified};
 use crate::store::service::parks::{self, Park};
-use crate::store::service::ring::{self, Rung};
 use crate::store::service::work_rows;
 use crate::store::service::writes::compared::{self, AssignedValues};
 use crate::store::service::writes::schedules;
@@ -320,7 +320,7 @@ pub async fn reschedule(
     renewals: &Renewals,
     schedule: impl Fn(&WorkRow) -> Option<Instant>,
 ) -> Result<Vec<Outcome>> {
-    let (now, mut changed, mut rung) = (tx.now(), BTreeSet::new(), BTreeMap::new());
+    let (now, mut changed, mut notified) = (tx.now(), BTreeSet::new(), BTreeMap::new());
     let given = |row: &WorkRow| {
         let mut given = json!({"scheduled_for": schedule(row), "instance_id": null, "lease_expiry": null});
         if reset_attempts {
@@ -373,16 +373,16 @@ pub async fn reschedule(
             .map(|(_, row)| row.stream_id)
             .collect();
         if !claimable.is_empty() {
-            rung.insert(table, ring::work(tx, table, &claimable).await?);
+            notified.insert(table, notify::work(tx, table, &claimable).await?);
         }
     }
     let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
         Some(row) if changed.contains(&row.message_id) => {
             let scheduled_for = schedule(row);
-            let rung = rung.get(&row.table).filter(|_| is_due(scheduled_for, now));
+            let notified = notified.get(&row.table).filter(|_| is_due(scheduled_for, now));
             let mut after = given(row);
             after["at_most_once"] = json!(row.at_most_once.is_some());
-            done(item, with_ring(&item.effect, rung), after)
+            done(item, with_notified(&item.effect, notified), after)
         }
         _ => moved(item),
     };
@@ -395,9 +395,9 @@ pub fn is_due(schedule: Option<Instant>, now: Instant) -> bool {
 }
 
 /// Appends to the effect who was woken.
-pub fn with_ring(effect: &str, rung: Option<&Rung>) -> String {
-    match rung {
-        Some(rung) => format!("{effect}; {}", rung.phrase()),
+pub fn with_notified(effect: &str, notified: Option<&Notified>) -> String {
+    match notified {
+        Some(notified) => format!("{effect}; {}", notified.phrase()),
         None => effect.to_owned(),
     }
 }

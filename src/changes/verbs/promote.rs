@@ -22,7 +22,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::names::quoted;
 use crate::store::service::dead_letters::{self, ResolvedLetter};
-use crate::store::service::ring::{self, Rung};
+use crate::store::service::notify::{self, Notified};
 use crate::store::service::work_rows;
 use crate::store::service::writes::dispositions::{self, Decision, LetterState};
 use crate::store::service::writes::linked;
@@ -152,7 +152,7 @@ impl Promoting {
         // Nothing ever waits for an inbox row, nor for one without a stream.
         let freed: Vec<Option<Uuid>> = done.iter().map(|row| row.stream_id).filter(Option::is_some).collect();
         if table != WorkTable::Inbox && !freed.is_empty() {
-            moved.rung.insert(table, ring::work(tx, table, &freed).await?);
+            moved.notified.insert(table, notify::work(tx, table, &freed).await?);
         }
         Ok(())
     }
@@ -216,7 +216,7 @@ struct MoveResults {
     /// The reason for each message that was not moved.
     refused: BTreeMap<Uuid, String>,
     /// The workers that were woken.
-    rung: BTreeMap<WorkTable, Rung>,
+    notified: BTreeMap<WorkTable, Notified>,
     /// Message ids and before-images of other dead letters, which the service settles when their message is moved.
     others: Vec<(Uuid, Value)>,
 }
@@ -451,7 +451,7 @@ impl Promoting {
         if !others.is_empty() {
             after["others"] = json!(others);
         }
-        let mut outcome = done(item, work::with_ring(&message, moved.rung.get(&row.table)), after);
+        let mut outcome = done(item, work::with_notified(&message, moved.notified.get(&row.table)), after);
         if let Some(target) = &mut outcome.target {
             target.dead_letter_id = letter;
         }

@@ -17,7 +17,7 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::service::writes::compared::{self, AssignedValues};
 use crate::store::service::writes::schedules;
-use crate::store::service::{ring, work_rows};
+use crate::store::service::{notify, work_rows};
 use crate::store::{AuditedTx, ReadTx};
 
 /// Rebuilds the verb from a recorded plan.
@@ -119,7 +119,7 @@ impl Verb for Releasing {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<WorkRow>)],
     ) -> Result<Vec<Outcome>> {
-        let (mut changed, mut rung) = (BTreeSet::new(), BTreeMap::new());
+        let (mut changed, mut notified) = (BTreeSet::new(), BTreeMap::new());
         let now = tx.now();
         let given = |row: &WorkRow| {
             let mut given = json!({"instance_id": null, "lease_expiry": null});
@@ -155,11 +155,11 @@ impl Verb for Releasing {
                 Ok(released)
             };
             changed.extend(compared::change_rows(tx, table, operation, items, release).await?);
-            rung.insert(table, ring::work(tx, table, &streams).await?);
+            notified.insert(table, notify::work(tx, table, &streams).await?);
         }
         let outcome = |item: &Planned<WorkRow>| match item.facts.as_ref() {
             Some(row) if changed.contains(&row.message_id) => {
-                done(item, work::with_ring(&item.effect, rung.get(&row.table)), given(row))
+                done(item, work::with_notified(&item.effect, notified.get(&row.table)), given(row))
             }
             _ => moved(item),
         };

@@ -15,7 +15,7 @@ use crate::error::Result;
 use crate::settings::Settings;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::dead_letters::ResolvedLetter;
-use crate::store::service::ring;
+use crate::store::service::notify;
 use crate::store::{AuditedTx, ReadTx};
 
 /// Rebuilds the verb from a recorded plan.
@@ -99,7 +99,7 @@ impl Verb for Releasing {
         let cohort = (self.fingerprint.as_str(), self.stagger);
         let outcomes = disposition::release_cohort(tx, items, cohort, &self.author).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5).
-        ring::everyone(tx, ring::DEAD_LETTER).await?;
+        notify::everyone(tx, notify::DEAD_LETTER).await?;
         Ok(outcomes)
     }
 }

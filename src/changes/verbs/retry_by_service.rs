@@ -16,7 +16,7 @@ use crate::settings::Settings;
 use crate::store::record::bulk::Members;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::instances;
-use crate::store::service::ring::{self, Rung};
+use crate::store::service::notify::{self, Notified};
 use crate::store::service::writes::dispositions::Decision;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -77,7 +77,7 @@ impl Verb for Retrying {
                 None if live == 0 => {
                     "due now, but no instance of the service is alive: it waits until one starts".to_owned()
                 }
-                None => format!("due now; {}", Rung::Everyone(live).phrase()),
+                None => format!("due now; {}", Notified::Everyone(live).phrase()),
             };
             if letter.recovery_status == RecoveryStatus::RECOVERING {
                 item.warnings.push("the service began to recover it before and did not finish".to_owned());
@@ -104,7 +104,7 @@ impl Verb for Retrying {
             disposition::decide(tx, items, decision, disposition, &self.author, |_| self.at.at()).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5). With `--at`, nothing is due yet.
         if self.at.at().is_none() {
-            ring::everyone(tx, ring::DEAD_LETTER).await?;
+            notify::everyone(tx, notify::DEAD_LETTER).await?;
         }
         Ok(outcomes)
     }

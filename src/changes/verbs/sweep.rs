@@ -12,7 +12,7 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::settings::Settings;
 use crate::store::service::dead_letters::ResolvedLetter;
-use crate::store::service::ring;
+use crate::store::service::notify;
 use crate::store::service::writes::dispositions;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -74,7 +74,7 @@ impl Verb for Sweeping {
     ) -> Result<Vec<Outcome>> {
         let outcomes = disposition::sweep(tx, items, &self.generation, &self.author).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5).
-        ring::everyone(tx, ring::DEAD_LETTER).await?;
+        notify::everyone(tx, notify::DEAD_LETTER).await?;
         Ok(outcomes)
     }
 }

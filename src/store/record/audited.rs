@@ -14,7 +14,7 @@ use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::failure::failure;
 use crate::store::postgres::session::{Access, Store};
 use crate::store::service::choice::require_service;
-use crate::store::service::{privileges, ring};
+use crate::store::service::{notify, privileges};
 
 /// How an operation ended.
 #[derive(Clone, Debug)]
@@ -217,7 +217,7 @@ impl Store {
             Ok(_) => {
                 progress.closed();
                 if request.action.changes_the_service() {
-                    ring::queued(&mut tx, limits).await;
+                    notify::queued(&mut tx, limits).await;
                 }
                 Ok((value, None))
             }

@@ -18,7 +18,7 @@ use crate::error::{Error, Result};
 use crate::store::service::writes::dispositions::{self, Decision, Entry};
 use crate::store::service::writes::edits::{self, EditOutcome};
 use crate::store::service::writes::{compared, replay};
-use crate::store::service::{dead_letters, ring};
+use crate::store::service::{dead_letters, notify};
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct Editing {
@@ -115,7 +115,7 @@ impl Editing {
         let others: Vec<Uuid> = choice.others.iter().map(|other| other.letter.dead_letter_id).collect();
         let instead = vec![letter.dead_letter_id; others.len()];
         let superseded = replay::supersede(tx, &others, &instead).await?;
-        let rung = ring::work(tx, table, &[known.facts.stream_id]).await?;
+        let notified = notify::work(tx, table, &[known.facts.stream_id]).await?;
         let mut after = known.after(&superseded);
         after["status"] = json!(RecoveryStatus::GIVEN_UP.to_string());
         after["message_id"] = json!(self.edit.message_id);
@@ -123,7 +123,7 @@ impl Editing {
         after["left"] = left.state.clone();
         after["changed"] = json!(self.changed);
         after["event_data"] = serde_json::from_str(&self.edit.new_body).unwrap_or_default();
-        let message = format!("message {}: {}; {}", self.edit.message_id, item.effect, rung.phrase());
+        let message = format!("message {}: {}; {}", self.edit.message_id, item.effect, notified.phrase());
         Ok(done(item, message, after))
     }
 }

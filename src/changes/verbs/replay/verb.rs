@@ -24,10 +24,10 @@ use crate::settings::Settings;
 use crate::store::record::bulk::Members;
 use crate::store::record::operations;
 use crate::store::service::capabilities::Capabilities;
-use crate::store::service::ring::Rung;
+use crate::store::service::notify::Notified;
 use crate::store::service::writes::recovery;
 use crate::store::service::writes::replay::{self, Observed, Replayed};
-use crate::store::service::{dead_letters, replay_facts, ring};
+use crate::store::service::{dead_letters, notify, replay_facts};
 use crate::store::{AuditedTx, ReadTx};
 
 /// How many items are recorded at once. Their audit values are large.
@@ -176,7 +176,7 @@ impl Verb for Replaying {
     }
 
     async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Item>)]) -> Result<Vec<Outcome>> {
-        let mut rung: BTreeMap<(WorkTable, Uuid), Rung> = BTreeMap::new();
+        let mut notified: BTreeMap<(WorkTable, Uuid), Notified> = BTreeMap::new();
         let mut side_effects = SideEffects::default();
         let by_service = tx.capabilities().recovery().follows_message;
         if by_service {
@@ -197,8 +197,8 @@ impl Verb for Replaying {
                 let letters: Vec<Uuid> = handed_over.iter().map(|item| letter(item)).collect();
                 recovery::hand_over(tx, &letters).await?;
                 self.follow_up(tx, table, &handed_over, &mut side_effects).await?;
-                let notified = Rung::Everyone(ring::everyone(tx, ring::DEAD_LETTER).await?);
-                rung.extend(handed_over.iter().map(|item| ((table, message(item)), notified)));
+                let everyone = Notified::Everyone(notify::everyone(tx, notify::DEAD_LETTER).await?);
+                notified.extend(handed_over.iter().map(|item| ((table, message(item)), everyone)));
             }
             if members.is_empty() {
                 continue;
@@ -214,7 +214,7 @@ impl Verb for Replaying {
                 members.into_iter().filter(|item| went_in.contains(&message(item))).collect();
             if !members.is_empty() {
                 let owners = self.follow_up(tx, table, &members, &mut side_effects).await?;
-                rung.extend(went_in.into_iter().map(|id| ((table, id), owners)));
+                notified.extend(went_in.into_iter().map(|id| ((table, id), owners)));
             }
         }
         let mut outcomes = Vec::with_capacity(items.len());
@@ -223,10 +223,10 @@ impl Verb for Replaying {
             let known = item.facts.as_ref();
             let key = known
                 .and_then(|known| known.facts.table.zip(Some(known.facts.choice.chosen.letter.source_id)));
-            outcomes.push(match (known, key.and_then(|key| rung.get(&key))) {
-                (Some(known), Some(rung)) => {
+            outcomes.push(match (known, key.and_then(|key| notified.get(&key))) {
+                (Some(known), Some(notified)) => {
                     replayed.push((*ordinal, known, outcomes.len()));
-                    done(item, format!("{}; {}", item.effect, rung.phrase()), Value::Null)
+                    done(item, format!("{}; {}", item.effect, notified.phrase()), Value::Null)
                 }
                 _ => moved(item),
             });
@@ -302,7 +302,7 @@ impl Replaying {
         table: WorkTable,
         members: &[&Item],
         side_effects: &mut SideEffects,
-    ) -> Result<Rung> {
+    ) -> Result<Notified> {
         // If the service's own function puts the messages back, it also updates their observation counts.
         let counts = !tx.capabilities().recovery().follows_message || self.options.reset_observations;
         if table == WorkTable::Inbox && counts {
@@ -320,7 +320,7 @@ impl Replaying {
         }
         side_effects.superseded.extend(replay::supersede(tx, &given_up, &replayed).await?);
         let streams: Vec<Option<Uuid>> = members.iter().map(|item| item.facts.stream_id).collect();
-        ring::work(tx, table, &streams).await
+        notify::work(tx, table, &streams).await
     }
 }
 

@@ -7,13 +7,13 @@ use uuid::Uuid;
 
 use super::plan::{Item, find, plan};
 use super::{Options, UndoMethod};
-use crate::changes::work::{cap, is_due, with_ring};
+use crate::changes::work::{cap, is_due, with_notified};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::record;
-use crate::store::service::ring::{self, Rung};
+use crate::store::service::notify::{self, Notified};
 use crate::store::service::writes::undo::{self, Promoted};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{AuditedTx, ReadTx};
@@ -27,7 +27,7 @@ struct UndoResults {
     /// Ordinals of the items that were undone.
     done: BTreeSet<i32>,
     /// Which workers were notified, for each table.
-    rung: BTreeMap<WorkTable, Rung>,
+    notified: BTreeMap<WorkTable, Notified>,
 }
 
 impl Undoing {
@@ -87,7 +87,7 @@ impl Undoing {
             .map(|row| row.stream_id)
             .collect();
         if !claimable.is_empty() {
-            changes.rung.insert(table, ring::work(tx, table, &claimable).await?);
+            changes.notified.insert(table, notify::work(tx, table, &claimable).await?);
         }
         Ok(())
     }
@@ -136,8 +136,8 @@ impl Undoing {
         if self.options.method.takes_out() {
             after["dead_letter"] = json!(if facts.letter_here { "restored" } else { "made anew" });
         }
-        let rung = changes.rung.get(&facts.table).filter(|_| row.is_some());
-        done(item, with_ring(&item.effect, rung), after)
+        let notified = changes.notified.get(&facts.table).filter(|_| row.is_some());
+        done(item, with_notified(&item.effect, notified), after)
     }
 }
 
@@ -209,7 +209,7 @@ impl Verb for Undoing {
             && self.options.action != Action::Note
             && items.iter().any(due)
         {
-            ring::everyone(tx, ring::DEAD_LETTER).await?;
+            notify::everyone(tx, notify::DEAD_LETTER).await?;
         }
         Ok(items.iter().map(|(_, item)| self.outcome(item, &changes)).collect())
     }

@@ -21,7 +21,7 @@ pub const DEAD_LETTER: &str = "deadletter";
 
 /// Who is woken.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Rung {
+pub enum Notified {
     /// The owner of every stream.
     Owners,
     /// All live instances, with their count. Used if no live owner is known for a row.
@@ -30,7 +30,7 @@ pub enum Rung {
     Nobody,
 }
 
-impl Rung {
+impl Notified {
     /// A short phrase for reports. It must also be true of a dry run, which wakes nobody.
     pub fn phrase(self) -> String {
         match self {
@@ -44,35 +44,35 @@ impl Rung {
 
 /// Wakes the owners of these streams. Wakes every live instance if a row has no stream (`None`), a stream has no live
 /// owner, or the service assigns partitions instead of streams.
-pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uuid>]) -> Result<Rung> {
+pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uuid>]) -> Result<Notified> {
     let owned: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let owned: Vec<Uuid> = owned.into_iter().collect();
-    let doing = "ring the owners of the streams";
+    let doing = "notify the owners of the streams";
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     // With partition ownership, a stream only records who claimed it last (facts §1.6).
     let streams_have_owners = !tx.capabilities().table("wh_partition_ownership");
     let owners = match owned.is_empty() || !streams_have_owners {
         true => Inline::new(""),
-        false => Inline::new(sql!("service/ring/owners.sql")).name(table.name()).ids(&owned),
+        false => Inline::new(sql!("service/notify/owners.sql")).name(table.name()).ids(&owned),
     };
-    let any_unowned = Inline::new(sql!("service/ring/any_unowned.sql")).ids(&owned).ids(&live);
+    let any_unowned = Inline::new(sql!("service/notify/any_unowned.sql")).ids(&owned).ids(&live);
     let [_, any_unowned] = tx.batch(doing, [owners, any_unowned]).await?;
     if live.is_empty() {
-        return Ok(Rung::Nobody);
+        return Ok(Notified::Nobody);
     }
     let any_unowned =
         !streams_have_owners || read::<UnownedRow>(doing, &any_unowned)?.iter().any(|answer| answer.here);
     if streams.iter().all(Option::is_some) && !any_unowned {
-        return Ok(Rung::Owners);
+        return Ok(Notified::Owners);
     }
-    ring(tx, table.name(), &live).await?;
-    Ok(Rung::Everyone(live.len()))
+    notify(tx, table.name(), &live).await?;
+    Ok(Notified::Everyone(live.len()))
 }
 
 /// Wakes every live instance and returns how many there are.
 pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &str) -> Result<usize> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    ring(tx, payload, &live).await?;
+    notify(tx, payload, &live).await?;
     Ok(live.len())
 }
 
@@ -82,14 +82,14 @@ pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limi
     if committed.capabilities().function("ring_doorbells") {
         committed.settle_again(limits);
         let _ =
-            committed.batch("send the queued rings", [Inline::new(sql!("service/ring/queued.sql"))]).await;
+            committed.batch("send the queued notifications", [Inline::new(sql!("service/notify/queued.sql"))]).await;
     }
 }
 
-async fn ring(tx: &mut AuditedTx<'_>, payload: &str, instances: &[Uuid]) -> Result<()> {
-    let ring =
-        statement(sql!("service/ring/instances.sql")).bind(payload.to_owned()).bind(instances.to_vec());
-    tx.execute("ring the instances", ring).await.map(drop)
+async fn notify(tx: &mut AuditedTx<'_>, payload: &str, instances: &[Uuid]) -> Result<()> {
+    let notify =
+        statement(sql!("service/notify/instances.sql")).bind(payload.to_owned()).bind(instances.to_vec());
+    tx.execute("notify the instances", notify).await.map(drop)
 }
 
 #[derive(FromRow)]
