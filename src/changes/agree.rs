@@ -21,7 +21,7 @@ pub fn agree(
     if context.settings.is_production() {
         let target = &context.settings.target;
         context.console.warn(&format!("production: {target}, schema {schema}"));
-    } else if let Some(Sourced { value: profile, origin }) = &context.settings.set_aside {
+    } else if let Some(Sourced { value: profile, origin }) = &context.settings.overridden_production_profile {
         let target = &context.settings.target;
         context.console.warn(&format!(
             "{origin} sets the default profile {profile} aside, its environment production and its schema with it; this goes to {target}"

@@ -62,7 +62,7 @@ impl Overview {
         if layout.is_for_people() && !layout.wide && layout.columns.is_none() {
             for service in &services {
                 // Don't repeat in a note what the screen already says.
-                let shown = screen::hog(service).and(service.circumstances.as_ref());
+                let shown = screen::starving_row(service).and(service.circumstances.as_ref());
                 let shown = shown.and_then(|circumstances| circumstances.starved(Some(&service.service)));
                 notes.retain(|note| Some(note) != shown.as_ref());
             }
@@ -93,8 +93,9 @@ fn report(context: &mut Context<'_>, services: &[Vitals]) -> Result<()> {
 }
 
 fn verdict(service: &Vitals) -> Option<String> {
-    let anybody = service.circumstances.as_ref().is_some_and(|circumstances| circumstances.anybody());
-    Some(service.survey()?.sentence(anybody, SurveyScope::All))
+    let any_instance_alive =
+        service.circumstances.as_ref().is_some_and(|circumstances| circumstances.any_instance_alive());
+    Some(service.survey()?.sentence(any_instance_alive, SurveyScope::All))
 }
 
 fn tables(service: &Vitals) -> Option<Rows> {

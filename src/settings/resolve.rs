@@ -37,7 +37,7 @@ pub struct Settings {
     pub environment: Option<Sourced<String>>,
     /// The default profile, if it is a production profile and a variable (the origin) overrides it with another
     /// database.
-    pub set_aside: Option<Sourced<String>>,
+    pub overridden_production_profile: Option<Sourced<String>>,
     pub schemas: Sourced<Scope>,
     /// Between 1 ms and 24 days.
     pub statement_timeout: Sourced<Duration>,
@@ -108,7 +108,10 @@ fn is_production(environment: &str) -> bool {
 
 /// Returns the default profile if it is production and a variable overrides it. Unlike a flag, a variable may be left
 /// over from earlier work.
-fn set_aside(configuration: &Configuration, selected: &SelectedSource) -> Option<Sourced<String>> {
+fn overridden_production_profile(
+    configuration: &Configuration,
+    selected: &SelectedSource,
+) -> Option<Sourced<String>> {
     let url = selected.url.as_ref().filter(|_| selected.profile.is_none())?;
     let name = &configuration.default_profile.as_ref()?.value;
     let environment = configuration.profiles.get(name)?.environment.as_deref()?;
@@ -214,7 +217,7 @@ impl Inputs<'_> {
             profile: profile.map(|found| found.name.clone()),
             environment: profile
                 .and_then(|found| Some(Sourced::new(found.file.environment.clone()?, in_profile(found)))),
-            set_aside: set_aside(&configuration, &self.selected),
+            overridden_production_profile: overridden_production_profile(&configuration, &self.selected),
             schemas: schemas?,
             statement_timeout: statement_timeout?,
             lock_timeout: lock_timeout?,

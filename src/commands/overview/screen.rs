@@ -93,13 +93,13 @@ fn outage(service: &Vitals) -> Option<Line> {
 }
 
 /// The message that starves the inbox, but only once the `oldest` check also reports a long wait.
-pub(super) fn hog(service: &Vitals) -> Option<Uuid> {
-    let hog = *service.circumstances.as_ref()?.hogs.first()?;
-    needs(&service.findings).iter().any(|need| need.finding.name == "oldest").then_some(hog)
+pub(super) fn starving_row(service: &Vitals) -> Option<Uuid> {
+    let starving_row = *service.circumstances.as_ref()?.starving_rows.first()?;
+    needs(&service.findings).iter().any(|need| need.finding.name == "oldest").then_some(starving_row)
 }
 
 fn starved(service: &Vitals) -> Option<Line> {
-    let promote = command!("promote {} --table inbox", hog(service)?);
+    let promote = command!("promote {} --table inbox", starving_row(service)?);
     let text = "the inbox is stuck behind a message without a stream: move it out of the way".to_owned();
     Some(Line { style: URGENT, text, command: Some(promote.of(service.service.as_str())) })
 }
@@ -151,7 +151,7 @@ fn by_itself(service: &Vitals, layout: &Layout) -> Vec<Line> {
         let text = if service.parts.is_empty() { text } else { format!("at least {text}") };
         lines.push(Line { style: CALM, text, command: Some(command.of(of)) });
     };
-    if !service.circumstances.as_ref().is_some_and(|circumstances| circumstances.anybody()) {
+    if !service.circumstances.as_ref().is_some_and(|circumstances| circumstances.any_instance_alive()) {
         return lines;
     }
     match service.survey().map_or(0, |survey| survey.streams.by_themselves()) {

@@ -125,7 +125,7 @@ struct ServiceSurvey {
     survey: Survey,
     gaps: Vec<String>,
     /// Whether any instance is alive to work on them.
-    anybody: bool,
+    any_instance_alive: bool,
     /// Notes about the service as a whole.
     notes: Vec<String>,
 }
@@ -197,7 +197,7 @@ impl listing::List for BlockedStreams {
         let known = ServiceSurvey {
             survey,
             gaps: found.gaps,
-            anybody: around.anybody(),
+            any_instance_alive: around.any_instance_alive(),
             notes: around.service_notes(&service),
         };
         self.all.borrow_mut().insert(service, known);
@@ -257,7 +257,7 @@ impl listing::List for BlockedStreams {
             || self.judging.is_judged();
         let asked = if filtered { SurveyScope::Some } else { SurveyScope::All };
         let sentence = |(service, known): (&String, &ServiceSurvey)| {
-            let sentence = known.survey.sentence(known.anybody, asked);
+            let sentence = known.survey.sentence(known.any_instance_alive, asked);
             if several { format!("{service}: {sentence}") } else { sentence }
         };
         let gaps = all.values().flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());

@@ -227,11 +227,11 @@ pub fn cause(facts: &RowFacts, around: &Circumstances) -> Cause {
 fn lacks_instances(held: &Cause, facts: &RowFacts, around: &Circumstances) -> bool {
     match held {
         Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
-            !around.anybody() && *expires != Instant::Infinity
+            !around.any_instance_alive() && *expires != Instant::Infinity
         }
         Cause::DeadLease(DeadLease::NotReclaimed { .. }) => {
             let owned = facts.owner.is_some() || facts.partition.is_some();
-            !around.anybody() || owned && around.claimers(facts).is_empty()
+            !around.any_instance_alive() || owned && around.claimers(facts).is_empty()
         }
         _ => false,
     }
@@ -288,7 +288,7 @@ fn leased(row: &WorkRow, around: &Circumstances) -> Option<Cause> {
 
 /// Why a row that is free and due is not taken.
 fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
-    if !around.anybody() {
+    if !around.any_instance_alive() {
         return Cause::Unclaimed(Unclaimed::NoInstance);
     }
     let claimers = around.claimers(facts);

@@ -26,7 +26,7 @@ pub struct Circumstances {
     pub stream_holders: BTreeSet<Uuid>,
     /// The earliest few interactive inbox rows without a stream. Nobody claims them, and while one waits no ordinary
     /// row is claimed either (facts §4).
-    pub hogs: Vec<Uuid>,
+    pub starving_rows: Vec<Uuid>,
     /// Outbox messages whose events have no commit sequence yet. Their followers wait too (facts §4).
     pub unstamped: HeldBack,
     /// Outbox messages that should have been grouped and sent by now. The search for blocked streams fills this in.
@@ -185,7 +185,7 @@ impl Circumstances {
     }
 
     /// Whether any instance is alive. Otherwise nothing is claimed at all.
-    pub fn anybody(&self) -> bool {
+    pub fn any_instance_alive(&self) -> bool {
         self.instances.iter().any(|instance| instance.live)
     }
 
@@ -208,9 +208,11 @@ impl Circumstances {
 
     /// The instances that need no operator: live ones, and stopped ones whose work the service will free. If none is
     /// alive, all count, because the service frees their work once it runs again.
-    pub fn looked_after(&self) -> Vec<Uuid> {
-        let anybody = self.anybody();
-        let after = |one: &&InstanceFacts| one.live || !anybody || self.freed_by(one.instance_id).is_some();
+    pub fn instances_needing_no_operator(&self) -> Vec<Uuid> {
+        let any_instance_alive = self.any_instance_alive();
+        let after = |one: &&InstanceFacts| {
+            one.live || !any_instance_alive || self.freed_by(one.instance_id).is_some()
+        };
         self.instances.iter().filter(after).map(|instance| instance.instance_id).collect()
     }
 
@@ -241,7 +243,7 @@ impl Circumstances {
     /// Returns `Some` if inbox rows without a stream cannot be claimed (facts §4, era D).
     ///
     /// If only one instance owns streams, it still claims its share, and the inner value is its rank.
-    pub fn hindrance(&self) -> Option<Option<usize>> {
+    pub fn streamless_claim_limit(&self) -> Option<Option<usize>> {
         if !self.split_inbox || self.stream_holders.is_empty() {
             return None;
         }

@@ -330,7 +330,7 @@ impl RemedyInputs<'_> {
             (_, None) => "it runs now",
         };
         // Nothing runs unless an instance is alive.
-        let runs = match self.around.anybody() {
+        let runs = match self.around.any_instance_alive() {
             true => runs.to_owned(),
             false => runs.replace(" now", " once an instance is alive"),
         };

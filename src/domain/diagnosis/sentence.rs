@@ -62,7 +62,7 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
         Standing::Blocked if cause.stalls() => {
             format!("{name} is stuck (needs you): {id} {short}; {}", behind(lane, now))
         }
-        Standing::Blocked if around.anybody() => {
+        Standing::Blocked if around.any_instance_alive() => {
             format!("{name} is waiting (continues by itself): {id} {short}; {}", behind(lane, now))
         }
         Standing::Blocked => {

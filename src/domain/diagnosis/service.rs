@@ -59,10 +59,10 @@ impl Circumstances {
 
     /// Reports a message that keeps the inbox from being claimed.
     pub fn starved(&self, service: Option<&str>) -> Option<String> {
-        let hog = self.hogs.first()?;
+        let starving_row = self.starving_rows.first()?;
         Some(format!(
-            "the inbox is stuck: message {hog} has no stream and an interactive priority, so no instance takes it, and while it waits none takes an ordinary message; {} moves it out of the way, and the others run",
-            command!("promote {hog} --table inbox").of(service)
+            "the inbox is stuck: message {starving_row} has no stream and an interactive priority, so no instance takes it, and while it waits none takes an ordinary message; {} moves it out of the way, and the others run",
+            command!("promote {starving_row} --table inbox").of(service)
         ))
     }
 
@@ -95,7 +95,7 @@ impl Circumstances {
         // If no instance is alive, that is the problem to report.
         let left = |owner: Uuid| !self.live(owner) && self.freed_by(owner).is_none();
         let orphans = self.partitions.iter().filter(|owned| owned.instance_id.is_none_or(left));
-        let first = orphans.clone().map(|owned| owned.first).min().filter(|_| self.anybody())?;
+        let first = orphans.clone().map(|owned| owned.first).min().filter(|_| self.any_instance_alive())?;
         let partitions = match orphans.map(|owned| owned.count).sum::<i64>() {
             1 => format!("partition {first} has no live owner, so no instance takes its messages"),
             count => {

@@ -48,9 +48,9 @@ impl Survey {
         self.lanes - self.stalled
     }
 
-    /// `1 stream is stuck and needs you, 8 continue by themselves`. `anybody` says whether an instance is alive.
-    pub fn sentence(&self, anybody: bool, asked: SurveyScope) -> String {
-        let by_themselves = match (self.streams.by_themselves(), anybody) {
+    /// `1 stream is stuck and needs you, 8 continue by themselves`. `any_instance_alive` says whether an instance is alive.
+    pub fn sentence(&self, any_instance_alive: bool, asked: SurveyScope) -> String {
+        let by_themselves = match (self.streams.by_themselves(), any_instance_alive) {
             (0, _) => None,
             (1, true) => Some("1 continues by itself".to_owned()),
             (count, true) => Some(format!("{count} continue by themselves")),
@@ -95,9 +95,9 @@ impl Sum for Survey {
 mod tests {
     use super::*;
 
-    fn said(streams: i64, stuck: i64, partial: bool, anybody: bool) -> String {
+    fn said(streams: i64, stuck: i64, partial: bool, any_instance_alive: bool) -> String {
         let survey = of(streams, stuck);
-        Survey { partial, ..survey }.sentence(anybody, SurveyScope::All)
+        Survey { partial, ..survey }.sentence(any_instance_alive, SurveyScope::All)
     }
 
     fn of(all: i64, stuck: i64) -> Survey {

@@ -570,7 +570,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
             if freed.is_some() { "instance-stopped" } else { "unclaimed-owned-by-another" }
         );
         assert_eq!(offered(&lane), ["wait"], "a healthy message is no dead letter");
-        assert_eq!(around.looked_after().contains(&GONE), freed.is_some());
+        assert_eq!(around.instances_needing_no_operator().contains(&GONE), freed.is_some());
     }
     let lane = owned(&at(ago(1), 30), |_| {});
     assert_eq!(
@@ -611,7 +611,7 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
         assert_eq!(offered(&lane), ["wait"]);
         assert!(lane.remedies[0].effect.contains("start the service"), "{:?}", lane.remedies);
     }
-    assert_eq!(nobody.looked_after(), [GONE]);
+    assert_eq!(nobody.instances_needing_no_operator(), [GONE]);
     assert!(nobody.stopped().is_empty());
     let suspect = owned(&nobody, |f| {
         leased(f);

@@ -4,7 +4,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use super::case::simple;
-use super::rules::with_an_end;
+use super::rules::limit_retry;
 use super::{Case, Judgement, Limits, TriedRule, Verdict};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorSignature;
@@ -113,7 +113,7 @@ impl Rule {
             let why = "all its conditions hold".to_owned();
             // A configured retry ends at the deadline, like any other.
             let (verdict, why) = match self.verdict {
-                Verdict::Retry => with_an_end(case, limits, why),
+                Verdict::Retry => limit_retry(case, limits, why),
                 verdict => (verdict, why),
             };
             Judgement { verdict, rule: self.name.clone(), why, attempts_used_up: case.used_up(limits) }

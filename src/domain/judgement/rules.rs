@@ -239,7 +239,7 @@ fn unknown(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 }
 
 /// Limits a retry verdict: it ends at the deadline, and never applies to an at-most-once message.
-pub(super) fn with_an_end(case: &Case<'_>, limits: Limits, why: String) -> (Verdict, String) {
+pub(super) fn limit_retry(case: &Case<'_>, limits: Limits, why: String) -> (Verdict, String) {
     if case.once {
         return (Verdict::Probe, format!("{why}, but it may run once only"));
     }

@@ -114,7 +114,7 @@ async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
         BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
         BuiltIn::DeadLetterInTwoPlaces => found(tx, one(sql!("service/invariants/in_two_places.sql"))).await,
         BuiltIn::LeaseOfGoneInstance => {
-            let held = streams::circumstances(tx).await?.looked_after();
+            let held = streams::circumstances(tx).await?.instances_needing_no_operator();
             let sql =
                 on_inbox!(split, sql!("service/shapes/work.sql"), sql!("service/invariants/leases.sql"));
             found(tx, one(sql).bind(held)).await

@@ -179,11 +179,12 @@ async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promoti
 /// Reads the service-wide facts: instances, rules and stream owners.
 pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     let asked = ask_circumstances(tx);
-    let [instances, holders, hogs, unstamped, partitions] = tx.batch(instances::DOING, asked).await?;
+    let [instances, holders, starving_rows, unstamped, partitions] =
+        tx.batch(instances::DOING, asked).await?;
     let mut around = around(tx, read(instances::DOING, &instances)?);
     let holders: Vec<Uuid> = read_ids(HOLDERS, &holders)?;
     around.stream_holders = holders.into_iter().filter(|holder| around.live(*holder)).collect();
-    around.hogs = read_ids(HOGS, &hogs)?;
+    around.starving_rows = read_ids(STARVING, &starving_rows)?;
     around.unstamped = read(hindrances::DOING, &unstamped)?.pop().unwrap_or_default();
     around.partitions = read(hindrances::DOING, &partitions)?;
     Ok(around)
@@ -191,7 +192,13 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
 
 /// The queries behind [`circumstances`], for batching.
 pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Inline; 5] {
-    [instances::ask(tx), holders(tx), hogs(tx), hindrances::unstamped(tx), hindrances::partitions(tx)]
+    [
+        instances::ask(tx),
+        holders(tx),
+        starving_rows(tx),
+        hindrances::unstamped(tx),
+        hindrances::partitions(tx),
+    ]
 }
 
 const HOLDERS: &str = "see who owns streams";
@@ -202,12 +209,12 @@ fn holders(tx: &ReadTx<'_>) -> Inline {
     Inline::new(if matters { sql!("service/streams/stream_holders.sql") } else { "" })
 }
 
-const HOGS: &str = "look for what keeps the inbox from being claimed";
+const STARVING: &str = "look for what keeps the inbox from being claimed";
 
 /// Asks for inbox rows that keep others from being claimed. This only happens in a split inbox (facts §4).
-fn hogs(tx: &ReadTx<'_>) -> Inline {
+fn starving_rows(tx: &ReadTx<'_>) -> Inline {
     let matters = tx.capabilities().split_inbox();
-    Inline::new(if matters { sql!("service/streams/hogs.sql") } else { "" })
+    Inline::new(if matters { sql!("service/streams/starving_inbox.sql") } else { "" })
 }
 
 fn around(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {

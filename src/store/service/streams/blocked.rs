@@ -288,9 +288,9 @@ impl Search<'_> {
         match self.table {
             WorkTable::Outbox => find.flag(self.filter.stalled).flag(self.around.grouped_rows_block),
             WorkTable::Inbox => {
-                let hindrance = self.around.hindrance();
-                let find = find.flag(hindrance.is_some());
-                let find = match hindrance.flatten().and_then(|rank| i32::try_from(rank).ok()) {
+                let streamless_claim_limit = self.around.streamless_claim_limit();
+                let find = find.flag(streamless_claim_limit.is_some());
+                let find = match streamless_claim_limit.flatten().and_then(|rank| i32::try_from(rank).ok()) {
                     Some(rank) => find.int(rank),
                     None => find.nulls(1),
                 };
@@ -298,9 +298,9 @@ impl Search<'_> {
             }
             WorkTable::Perspective => find
                 .flag(self.filter.stalled)
-                .ids(&self.around.looked_after())
+                .ids(&self.around.instances_needing_no_operator())
                 .flag(self.filter.working)
-                .flag(self.around.anybody()),
+                .flag(self.around.any_instance_alive()),
         }
     }
 }
