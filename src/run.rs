@@ -102,7 +102,7 @@ fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: 
     {
         return Ok(status);
     }
-    runbook::end_with_it(&env);
+    runbook::stop_with_parent(&env);
     init_logging(globals.output.verbose);
     let hard_limit = match &command {
         Command::Check(check) => check.limit(),

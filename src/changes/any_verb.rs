@@ -93,7 +93,7 @@ impl<V: Verb> AnyVerb for V {
             let mut planned = self.plan(tx, ids).await?;
             let subjects = if describe { self.subjects(tx, &planned).await? } else { BTreeMap::new() };
             items::object_to_count(&mut planned, terms.expected);
-            self.together(&mut planned, terms.given);
+            self.judge_batch(&mut planned, terms.given);
             Ok(Forecast { items: planned.into_iter().map(without_facts).collect(), subjects })
         })
     }

@@ -49,7 +49,7 @@ pub(super) async fn change<V: Verb>(
         tx.begin_chunk(first);
     }
     object_to_count(&mut planned, expected);
-    verb.together(&mut planned, given);
+    verb.judge_batch(&mut planned, given);
     let ready: Vec<(i32, &Planned<V::Facts>)> =
         ordinals.iter().copied().zip(&planned).filter(|(_, item)| item.ready(given)).collect();
     let mut changed = apply_each(tx, verb, &ready).await?.into_iter();

@@ -74,7 +74,7 @@ pub trait Verb {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Self::Facts>>>;
 
     /// Adds the notes that depend on which other items change too. Called once, after all objections are known.
-    fn together(&self, _planned: &mut [Planned<Self::Facts>], _given: &[&'static str]) {}
+    fn judge_batch(&self, _planned: &mut [Planned<Self::Facts>], _given: &[&'static str]) {}
 
     /// The default number of items in one transaction.
     fn chunk(&self, _capabilities: &Capabilities) -> u32 {

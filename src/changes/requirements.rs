@@ -7,14 +7,14 @@ use crate::ui::Console;
 
 pub(super) const DRY: &str = "Dry run: nothing was changed";
 /// An unattended change of more items than this must say how many it expects.
-pub(super) const UNWATCHED: u64 = 100;
+pub(super) const MAX_UNATTENDED_ITEMS: u64 = 100;
 
-/// The flags that approve an unattended change of `count` items. `counted` means that no `--expect` has to be added.
-pub(super) fn approval(console: &Console, count: u64, counted: bool) -> Vec<String> {
+/// The flags that approve an unattended change of `count` items. `count_is_optional` means that no `--expect` has to be added.
+pub(super) fn approval(console: &Console, count: u64, count_is_optional: bool) -> Vec<String> {
     if console.interactive() {
         return Vec::new();
     }
-    let expect = (count > UNWATCHED && !counted).then(|| format!("--expect {count}"));
+    let expect = (count > MAX_UNATTENDED_ITEMS && !count_is_optional).then(|| format!("--expect {count}"));
     ["--yes".to_owned()].into_iter().chain(expect).collect()
 }
 

@@ -25,7 +25,7 @@ use super::bulk::{self as chunks, BulkFlags, CHUNK};
 use super::locked::OnLocked;
 use super::outcome::{malformed, status};
 use super::report;
-use super::requirements::UNWATCHED;
+use super::requirements::MAX_UNATTENDED_ITEMS;
 use super::trial::Trial;
 use super::{Chosen, agree, reason, second_person};
 use crate::changes::any_verb::{AnyVerb, Terms};
@@ -76,7 +76,7 @@ struct Change<'a> {
     /// False for `--dry-run` and `--plan-only`.
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
-    counted: bool,
+    count_is_optional: bool,
     /// The override flags that were given, or granted by a yes at the prompt.
     given: Vec<&'static str>,
     /// Whether the required approval of a second person is skipped.
@@ -105,7 +105,7 @@ pub async fn run(
     if let Some(ids) = named {
         // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
-        expect(count, flags.expect.map(|_| count), bulk, change.counted)?;
+        expect(count, flags.expect.map(|_| count), bulk, change.count_is_optional)?;
         if change.production && change.applies_now {
             bulk.pace.require_canary_choice(action, &change.pace, count)?;
         }
@@ -209,7 +209,9 @@ impl<'a> Change<'a> {
                 None => bulk.pace.pace(verb.action(), &Value::Null)?,
             },
             production: context.settings.is_production(),
-            counted: context.console.interactive() || !applies_now || has_implied_count(verb.action()),
+            count_is_optional: context.console.interactive()
+                || !applies_now
+                || has_implied_count(verb.action()),
             given: verb.given(),
             glass_broken: false,
             verb,
@@ -254,7 +256,7 @@ impl<'a> Change<'a> {
             return self.at_once(tx, claims, OnLocked::Refuse).await;
         }
         if self.named.is_none() {
-            expect(count, flags.expect, bulk, self.counted)?;
+            expect(count, flags.expect, bulk, self.count_is_optional)?;
         }
         if count == 0 && matches!(chosen.members, Members::Tails(..)) {
             return Err(Error::conflict("none of the ids names a row that waits"));
@@ -435,8 +437,8 @@ fn has_implied_count(action: Action) -> bool {
 
 /// Refuses a number of items that contradicts `--expect` or `--max-items`.
 ///
-/// A large change needs one of these flags, unless `counted` exempts it.
-fn expect(count: u64, expected: Option<u64>, bulk: &BulkFlags, counted: bool) -> Result<()> {
+/// A large change needs one of these flags, unless `count_is_optional` is set.
+fn expect(count: u64, expected: Option<u64>, bulk: &BulkFlags, count_is_optional: bool) -> Result<()> {
     let conflict = |message: String| {
         Err(Error::new(ExitStatus::Conflict, message).hint("look at the selection with `--dry-run`"))
     };
@@ -447,8 +449,8 @@ fn expect(count: u64, expected: Option<u64>, bulk: &BulkFlags, counted: bool) ->
         (_, Some(most)) if count > most => {
             conflict(format!("{count} items match, more than the {most} of --max-items; nothing was changed"))
         }
-        (None, None) if count > UNWATCHED && !counted => Err(Error::usage(format!(
-            "{count} items match; where nobody watches, a change of more than {UNWATCHED} has to say how many it expects"
+        (None, None) if count > MAX_UNATTENDED_ITEMS && !count_is_optional => Err(Error::usage(format!(
+            "{count} items match; where nobody watches, a change of more than {MAX_UNATTENDED_ITEMS} has to say how many it expects"
         ))
         .hint(format!("give `--expect N` or `--max-items N`, or plan it with `--plan-only` and run {}", command!("operation apply OPERATION_ID")))),
         _ => Ok(()),

@@ -170,7 +170,7 @@ impl<F: Filter> Selection<F> {
 
 impl Selection<DeadLetterFlags> {
     /// Whether the selection is a filter without `--status`.
-    pub fn finds_unasked(&self) -> bool {
+    pub fn is_filter_without_status(&self) -> bool {
         self.ids.is_empty() && !self.filter.given().contains_key("status")
     }
 }

@@ -36,7 +36,7 @@ impl Replay {
         }
         let options = Options {
             table: self.selection.table(),
-            found_unasked: self.selection.finds_unasked(),
+            found_unasked: self.selection.is_filter_without_status(),
             ..self.options
         };
         let replay = Replaying::new(options, &context.settings)?;

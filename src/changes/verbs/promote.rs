@@ -322,7 +322,7 @@ impl Verb for Promoting {
         Ok(planned)
     }
 
-    fn together(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
         let away = line::ready(planned, given).map(|row| row.message_id).collect();
         for item in planned {
             let Some(row) = &item.facts else { continue };

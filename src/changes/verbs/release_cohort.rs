@@ -77,7 +77,7 @@ impl Verb for Releasing {
         Ok(planned)
     }
 
-    fn together(&self, planned: &mut [Planned<ResolvedLetter>], given: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [Planned<ResolvedLetter>], given: &[&'static str]) {
         if planned.iter().all(|item| item.ready(given)) {
             return;
         }

@@ -100,7 +100,7 @@ impl Verb for Retrying {
         Ok(planned)
     }
 
-    fn together(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
         if self.at.at().is_none() {
             self.lines.warn_of_blockers(planned, given);
         }

@@ -53,7 +53,7 @@ impl Verb for Unholding {
         let planned = disposition::find(tx, ids, false).await?;
         let letters: Vec<Uuid> =
             planned.iter().filter_map(|item| Some(item.facts.as_ref()?.letter.dead_letter_id)).collect();
-        let before = dispositions::before_keeping(tx, &letters).await?;
+        let before = dispositions::due_before_hold(tx, &letters).await?;
         let plan = |item: Planned<ResolvedLetter>| {
             let next_at = |letter: &DeadLetter| {
                 before.get(&letter.dead_letter_id).copied().flatten().filter(|time| *time > now)

@@ -145,7 +145,7 @@ impl Verb for Unparking {
         Ok(planned)
     }
 
-    fn together(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
         self.lines.warn_of_blockers(planned, given);
     }
 

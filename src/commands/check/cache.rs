@@ -161,7 +161,7 @@ impl SagaCounts {
         for definition in definitions {
             let name = &definition.name;
             let (failed, listed, stuck) = (&mut counts.failed, &mut counts.listed, &mut counts.stuck);
-            let read = sagas::each_apart(tx, definition, |saga| {
+            let read = sagas::each_in_savepoint(tx, definition, |saga| {
                 if definition.standing(&saga) == Standing::CompensationFailed {
                     *listed += usize::from(failed.insert((name.clone(), saga.saga_id.clone())));
                 }

@@ -79,7 +79,7 @@ impl Apply {
         if context.settings.is_production() {
             self.pace.require_canary_choice(action, &pace, left.unsigned_abs())?;
         }
-        let request = take_up(context, (self.id, action, &operation), &self.change).await?;
+        let request = confirm_and_request(context, (self.id, action, &operation), &self.change).await?;
         // The dead letters could not be reserved until a second person had approved the plan.
         if operation.parameters["reserve"] == true && operation.decision.is_some() {
             bulk::reserve(context, &request).await?;
@@ -149,7 +149,7 @@ impl Apply {
 /// Gets the actor's confirmation to continue an operation, and checks the second person's approval if one is required.
 ///
 /// Declines (exit code 5) if either is missing.
-pub async fn take_up(
+pub async fn confirm_and_request(
     context: &mut Context<'_>,
     (id, action, operation): (Uuid, Action, &Operation),
     flags: &ChangeFlags,

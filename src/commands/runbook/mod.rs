@@ -7,4 +7,4 @@ pub mod report;
 mod steps;
 
 pub use args::RunbookArgs;
-pub use process::end_with_it;
+pub use process::stop_with_parent;

@@ -107,7 +107,7 @@ impl Launcher {
 ///
 /// This works only on Linux. Elsewhere the step runs to completion.
 #[cfg_attr(not(target_os = "linux"), allow(unused_variables))]
-pub fn end_with_it(env: &Env) {
+pub fn stop_with_parent(env: &Env) {
     #[cfg(target_os = "linux")]
     if env.var(PARENT_OPERATION).is_some() {
         // If this fails, the step can outlive the runbook but otherwise works.

@@ -136,7 +136,7 @@ impl ByHand {
     }
 
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
-        let definitions = self.sagas.to_list(context)?;
+        let definitions = self.sagas.definitions_in_fleet(context)?;
         let (mut found, _, status) =
             sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
         match found.len() {

@@ -36,7 +36,7 @@ pub struct List {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.to_list(context)?;
+        let definitions = self.sagas.definitions_in_fleet(context)?;
         let mut collector = PageCollector::new(context, &self.page, "newest")?;
         let (since, until) = (bound("--since", self.since.clone())?, bound("--until", self.until.clone())?);
         let (mut matched, mut odd, mut undated) = (0_u64, 0_u64, 0_u64);

@@ -58,7 +58,7 @@ impl SagaFlags {
     }
 
     /// Like `definitions`, but in a fleet a missing kind is no error, because services have different sagas or none.
-    pub fn to_list(&self, context: &mut Context<'_>) -> Result<Vec<Definition>> {
+    pub fn definitions_in_fleet(&self, context: &mut Context<'_>) -> Result<Vec<Definition>> {
         if context.fleet_member().is_none() {
             return self.definitions(context);
         }

@@ -43,7 +43,7 @@ struct Counts {
 
 impl Stuck {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.to_list(context)?;
+        let definitions = self.sagas.definitions_in_fleet(context)?;
         let mut collector = PageCollector::new(context, &self.page, "stuck")?;
         let mut counts = Counts::default();
         let status = sources::each(context, &definitions, |definition, saga, now| {

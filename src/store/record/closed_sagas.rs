@@ -96,7 +96,7 @@ async fn standings(
     definition: &Definition,
     ids: &[String],
 ) -> Result<Result<Standings>> {
-    let sagas = match sagas::find_apart(tx, definition, ids).await? {
+    let sagas = match sagas::find_in_savepoint(tx, definition, ids).await? {
         Ok(sagas) => sagas,
         Err(error) => return Ok(Err(error)),
     };

@@ -280,7 +280,7 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
 /// Refuses if the saga's version, state or update time has changed since the repair was decided.
 async fn moved(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Option<Refusal>> {
     let ids = [begin.saga.saga_id.clone()];
-    let found = sagas::find_apart(tx, begin.definition, &ids).await??;
+    let found = sagas::find_in_savepoint(tx, begin.definition, &ids).await??;
     let fence = |saga: &Saga| (saga.version.clone(), saga.state.clone(), saga.updated_at);
     let moved = match found.as_slice() {
         [] => "the saga is gone".to_owned(),

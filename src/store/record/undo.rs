@@ -117,6 +117,6 @@ pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Res
 }
 
 /// Reads the id of the reverted operation from an undo's parameters.
-pub fn undone_by(parameters: &Value) -> Option<Uuid> {
+pub fn undone_operation(parameters: &Value) -> Option<Uuid> {
     parameters["operation"].as_str()?.parse().ok()
 }

@@ -55,7 +55,7 @@ pub async fn find(tx: &mut ReadTx<'_>, definition: &Definition, ids: &[String]) 
 /// Like [`find`], but in a read-only savepoint so that the transaction can continue.
 ///
 /// The inner error is the query's. The outer error means that the database is unreachable.
-pub async fn find_apart(
+pub async fn find_in_savepoint(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
     ids: &[String],
@@ -63,8 +63,8 @@ pub async fn find_apart(
     apart(tx, async |tx| find(tx, definition, ids).await).await
 }
 
-/// Like [`find_apart`], for every saga of a definition.
-pub async fn each_apart(
+/// Like [`find_in_savepoint`], for every saga of a definition.
+pub async fn each_in_savepoint(
     tx: &mut ReadTx<'_>,
     definition: &Definition,
     take: impl FnMut(Saga),

@@ -115,7 +115,7 @@ impl Verb for Replaying {
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.
-    fn together(&self, planned: &mut [Planned<Item>], given: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [Planned<Item>], given: &[&'static str]) {
         let handed_over = |item: &Planned<Item>| {
             item.facts.as_ref().is_some_and(|known| known.facts.handed_over) && item.ready(given)
         };

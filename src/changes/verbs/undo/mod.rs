@@ -18,7 +18,7 @@ use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::recorded::was_given;
 use crate::store::record::bulk::Operation;
-use crate::store::record::undo::undone_by;
+use crate::store::record::undo::undone_operation;
 
 pub fn items(count: u64) -> String {
     if count == 1 { "1 item".to_owned() } else { format!("{count} items") }
@@ -54,7 +54,7 @@ pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
 /// Rebuilds the verb from a recorded plan. Fails if this version does not know the action to undo.
 pub fn undoing(parameters: &Value) -> Result<impl Verb + use<>> {
     let unknown = || Error::schema("this program does not know what the plan is to take back");
-    let operation = undone_by(parameters).ok_or_else(unknown)?;
+    let operation = undone_operation(parameters).ok_or_else(unknown)?;
     let named = |action: &Action| parameters["undoes"] == action.name();
     let action = Action::ALL.iter().copied().find(named).ok_or_else(unknown)?;
     let cap = parameters["max_attempts"].as_i64().and_then(|cap| i32::try_from(cap).ok());
@@ -80,7 +80,7 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
         ),
         Action::Undo => (
             "what it took back is done again by the command that did it first",
-            undone_by(parameters).map_or_else(
+            undone_operation(parameters).map_or_else(
                 || format!("{} shows what was done", command!("audit list")),
                 |first| {
                     let show = command!("audit show {first}");

@@ -183,13 +183,13 @@ pub(super) async fn left(tx: &mut ReadTx<'_>, ids: &BTreeSet<Uuid>) -> Result<BT
 
 /// Looks up when dead letters were due before one of our operations held them or gave them up. Other dead letters are
 /// omitted.
-pub async fn before_keeping(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Option<Instant>>> {
+pub async fn due_before_hold(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Option<Instant>>> {
     if !tx.capabilities().operator_schema {
         return Ok(BTreeMap::new());
     }
     let service = tx.capabilities().service.clone();
     let before =
-        statement(sql!("service/writes/dispositions/before_keeping.sql")).bind(ids.to_vec()).bind(service);
+        statement(sql!("service/writes/dispositions/due_before_hold.sql")).bind(ids.to_vec()).bind(service);
     let before: Vec<PreviousSchedule> = tx.rows("look up when they were due", before).await?;
     Ok(before.into_iter().map(|row| (row.id, row.next_recovery_at)).collect())
 }
