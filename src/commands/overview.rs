@@ -173,15 +173,15 @@ const STREAMS: &[Field<DiagnosedLane>] = &[
     Column::new("stream_id", "the stream; null for a row without one")
         .shows(|row| row.lane.stream_id().into()),
     Column::new("table", "whose rows wait: outbox, inbox or perspective")
-        .shows(|row| table_name(&row.lane.place.1).into()),
+        .shows(|row| table_name(&row.lane.place.table).into()),
     Column::new("perspective_name", "which perspective, for perspective events")
-        .shows(|row| Some(row.lane.place.3.as_str()).filter(|name| !name.is_empty()).into()),
+        .shows(|row| Some(row.lane.place.perspective.as_str()).filter(|name| !name.is_empty()).into()),
     Column::new("cause", "why the head does not move, as in stream-diagnosis")
         .shows(|row| row.cause.as_ref().map(Cause::name).into()),
     Column::new("stalled", "whether the head never moves by itself")
         .spare()
         .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
-    Column::new("since", "when the head was stored").shows(|row| row.lane.place.0.into()),
+    Column::new("since", "when the head was stored").shows(|row| row.lane.place.since.into()),
     Column::new(
         "scheduled_for",
         "until when the head waits; infinity when parked, null when something else keeps it",
@@ -195,7 +195,7 @@ const STREAMS: &[Field<DiagnosedLane>] = &[
     Column::new("oldest_follower_at", "when the oldest of them was stored")
         .spare()
         .shows(|row| row.lane.oldest_follower_at.into()),
-    Column::new("message_id", "the head").spare().shows(|row| row.lane.place.4.into()),
+    Column::new("message_id", "the head").spare().shows(|row| row.lane.place.head.into()),
 ];
 
 pub static KIND: Kind<Vitals> = Kind {

@@ -75,7 +75,7 @@ impl Vitals {
             WorkTable::ALL.into_iter().filter_map(|table| Some((self.oldest_waiting(table)?, table)));
         let (Some((since, table)), Some(circumstances)) = (oldest.min(), &self.circumstances) else { return };
         let is_behind = |lane: &Blocked| {
-            lane.place.1 == table.wh_name() && lane.oldest_follower_at.is_some_and(|first| first == since)
+            lane.place.table == table.wh_name() && lane.oldest_follower_at.is_some_and(|first| first == since)
         };
         let live = circumstances.instances.iter().filter(|instance| instance.live).count();
         let why = match live {

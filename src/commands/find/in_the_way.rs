@@ -41,7 +41,7 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
         // A stream may be blocked in several projections, and one diagnosis covers them all.
         let mut in_the_way: BTreeMap<(Uuid, WorkTable), bool> = BTreeMap::new();
         for lane in blocked.lanes {
-            let (_, table, stream, ..) = &lane.place;
+            let (table, stream) = (&lane.place.table, &lane.place.stream);
             let Some(table) = WorkTable::from_wh_name(table) else { continue };
             let others = lane.followers.is_some_and(|waiting| waiting > 0);
             *in_the_way.entry((*stream, table)).or_default() |= others;

@@ -177,8 +177,9 @@ impl Reader<'_> {
         }
         // A stream that is stuck in several tables counts once, by its oldest message.
         let mut seen = BTreeSet::new();
-        let firsts = found.lanes.iter().filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.place.4)));
-        let series = self.window.series(firsts.map(|lane| (self.window.period_of(lane.place.0), 1)));
+        let firsts =
+            found.lanes.iter().filter(|lane| seen.insert(lane.stream_id().unwrap_or(lane.place.head)));
+        let series = self.window.series(firsts.map(|lane| (self.window.period_of(lane.place.since), 1)));
         if series.total() < found.streams.stuck || found.streams.more {
             let all = command!("stream blocked --stalled").of(self.service);
             self.left_out(

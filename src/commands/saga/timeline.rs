@@ -140,13 +140,13 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
             );
             Entry::new(Some(letter.dead_lettered_at), "dead letter", detail)
         }
-        Some(Decoded::Unreadable(odd)) => Entry::new(Some(entry.key.3), "unreadable", odd.to_string()),
+        Some(Decoded::Unreadable(odd)) => Entry::new(Some(entry.key.at), "unreadable", odd.to_string()),
         None => Entry::new(
-            Some(entry.key.3),
+            Some(entry.key.at),
             "gone",
             "it was processed or deleted while this command looked at it",
         ),
     };
-    let dead_letter_id = (!entry.key.5.is_nil()).then_some(entry.key.5);
+    let dead_letter_id = (!entry.key.dead_letter_id.is_nil()).then_some(entry.key.dead_letter_id);
     Entry { message_id: Some(entry.message_id), dead_letter_id, ..described }
 }

@@ -28,7 +28,7 @@ use crate::domain::tools::time_input::parse_duration;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
-use crate::store::service::streams;
+use crate::store::service::streams::{self, Place};
 use crate::store::{Decoded, ReadTx};
 use crate::view::{Cell, Column, InService, Kind, Lookup, Shape, Shown, Summary};
 
@@ -132,7 +132,7 @@ struct ServiceSurvey {
 
 /// A blocked lane. Its position is known even if its head is unreadable.
 struct BlockedLane {
-    place: streams::Place,
+    place: Place,
     stream_id: Option<Uuid>,
     head: Decoded<BlockedHead>,
 }
@@ -147,13 +147,9 @@ pub struct BlockedHead {
     judgement: Option<Judgement>,
 }
 
-/// Longest waiting first.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Place(streams::Place);
-
 impl Position for Place {
     fn parts(&self) -> Vec<String> {
-        let (since, table, stream, perspective, head) = &self.0;
+        let Self { since, table, stream, perspective, head } = self;
         let since = since.to_pg_micros().to_string();
         vec![since, table.clone(), stream.to_string(), perspective.clone(), head.to_string()]
     }
@@ -162,7 +158,7 @@ impl Position for Place {
         let [since, table, stream, perspective, head] = parts else { return None };
         let since = Instant::from_pg_micros(since.parse().ok()?);
         let (stream, head) = (parse_uuid(stream).ok()?, parse_uuid(head).ok()?);
-        Some(Self((since, (*table).to_owned(), stream, (*perspective).to_owned(), head)))
+        Some(Self { since, table: (*table).to_owned(), stream, perspective: (*perspective).to_owned(), head })
     }
 }
 
@@ -189,7 +185,7 @@ impl listing::List for BlockedStreams {
             self.cut.set(self.cut.get() || matches.more);
             filter.streams = Some(matches.messages.into_iter().map(|(_, stream)| stream).collect());
         }
-        let after = after.map(|after| (&after.key.0, after.inclusive));
+        let after = after.map(|after| (&after.key, after.inclusive));
         let found = streams::blocked(tx, &filter, after, &around, limit).await?;
         let survey = found.survey();
         around.grouped = found.grouped;
@@ -206,7 +202,7 @@ impl listing::List for BlockedStreams {
         let judges = shown.needs(Lookup::Verdict) || self.judging.is_judged();
         let mut judged = judged_rows(tx, &self.judging, judges, &heads).await?.into_iter();
         let explain = |lane: streams::Blocked| {
-            let (stream_id, since, followers) = (lane.stream_id(), lane.place.0, lane.followers);
+            let (stream_id, since, followers) = (lane.stream_id(), lane.place.since, lane.followers);
             let head = lane.head.map(|facts| {
                 let cause = cause(&facts, &around);
                 let judgement = judged.next().and_then(|judged| judged.judgement);
@@ -227,11 +223,11 @@ impl listing::List for BlockedStreams {
     }
 
     fn key(&self, row: &Self::Row) -> Place {
-        Place(row.place.clone())
+        row.place.clone()
     }
 
     fn known(&self, row: &Self::Row) -> Vec<(&'static str, Cell)> {
-        let (since, table, _, perspective, _) = &row.place;
+        let Place { since, table, perspective, .. } = &row.place;
         let perspective = Some(perspective).filter(|name| !name.is_empty()).cloned();
         vec![
             ("stream_id", row.stream_id.into()),

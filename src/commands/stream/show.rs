@@ -118,33 +118,28 @@ pub(super) fn cut_note(most: i64) -> String {
     )
 }
 
-/// Stream by stream, table by table, in each table's own order.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-struct Place(EntryKey);
-
-impl Position for Place {
+impl Position for EntryKey {
     fn parts(&self) -> Vec<String> {
-        let (stream, place, perspective, at, tie, dead) = &self.0;
         vec![
-            stream.to_string(),
-            place.to_string(),
-            perspective.clone(),
-            at.to_pg_micros().to_string(),
-            tie.to_string(),
-            dead.to_string(),
+            self.stream_id.to_string(),
+            self.table_number.to_string(),
+            self.perspective.clone(),
+            self.at.to_pg_micros().to_string(),
+            self.tie.to_string(),
+            self.dead_letter_id.to_string(),
         ]
     }
 
     fn from_parts(parts: &[&str]) -> Option<Self> {
-        let [stream, place, perspective, at, tie, dead] = parts else { return None };
-        Some(Self((
-            parse_uuid(stream).ok()?,
-            place.parse().ok()?,
-            (*perspective).to_owned(),
-            Instant::from_pg_micros(at.parse().ok()?),
-            parse_uuid(tie).ok()?,
-            parse_uuid(dead).ok()?,
-        )))
+        let [stream, table, perspective, at, tie, dead_letter] = parts else { return None };
+        Some(Self {
+            stream_id: parse_uuid(stream).ok()?,
+            table_number: table.parse().ok()?,
+            perspective: (*perspective).to_owned(),
+            at: Instant::from_pg_micros(at.parse().ok()?),
+            tie: parse_uuid(tie).ok()?,
+            dead_letter_id: parse_uuid(dead_letter).ok()?,
+        })
     }
 }
 
@@ -222,7 +217,7 @@ impl ExplainedEntry {
 impl listing::List for StreamRows {
     type Row = ExplainedEntry;
     type Line = ExplainedEntry;
-    type Key = Place;
+    type Key = EntryKey;
 
     fn kind(&self) -> &'static Kind<InService<ExplainedEntry>> {
         &KIND
@@ -231,7 +226,7 @@ impl listing::List for StreamRows {
     async fn page(
         &self,
         tx: &mut ReadTx<'_>,
-        after: Option<&After<Place>>,
+        after: Option<&After<EntryKey>>,
         limit: i64,
         _shown: &Shown,
     ) -> Result<Vec<ExplainedEntry>> {
@@ -240,7 +235,7 @@ impl listing::List for StreamRows {
             return Ok(Vec::new());
         }
         let around = streams::circumstances(tx).await?;
-        let after = after.map(|after| (&after.key.0, after.inclusive));
+        let after = after.map(|after| (&after.key, after.inclusive));
         let entries = streams::timeline(tx, &streams, messages.as_deref(), after, limit).await?;
         self.known.set(self.known.get() || !entries.is_empty());
         let explain = |entry: Entry| {
@@ -250,8 +245,8 @@ impl listing::List for StreamRows {
         Ok(entries.into_iter().map(explain).collect())
     }
 
-    fn key(&self, row: &ExplainedEntry) -> Place {
-        Place(row.entry.key.clone())
+    fn key(&self, row: &ExplainedEntry) -> EntryKey {
+        row.entry.key.clone()
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {
@@ -259,7 +254,7 @@ impl listing::List for StreamRows {
     }
 
     fn known(&self, row: &ExplainedEntry) -> Vec<(&'static str, Cell)> {
-        let (stream, _, perspective, _, _, dead) = &row.entry.key;
+        let EntryKey { stream_id: stream, perspective, dead_letter_id: dead, .. } = &row.entry.key;
         let mut known = vec![("stream_id", (*stream).into()), ("message_id", row.entry.message_id.into())];
         if !dead.is_nil() {
             known.push(("dead_letter_id", (*dead).into()));
@@ -272,7 +267,7 @@ impl listing::List for StreamRows {
 
     fn note_shown(&self, row: &ExplainedEntry) {
         if row.blocks && self.blocking.get().is_none() {
-            self.blocking.set(Some(row.entry.key.0));
+            self.blocking.set(Some(row.entry.key.stream_id));
         }
     }
 
@@ -294,7 +289,7 @@ pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
     doc: "One message or dead letter of a stream, in its order",
     columns: &[
         InService::SERVICE,
-        Column::new("stream_id", "the stream").wide().shows(|row| row.entry.key.0.into()),
+        Column::new("stream_id", "the stream").wide().shows(|row| row.entry.key.stream_id.into()),
         Column::new("table", "outbox, inbox, perspective, or broker for a dead letter of it").spare()
             .shows(|row| row.either(|work| work.table.name().to_owned(), |letter| table_name(&letter.source_table)).into()),
         Column::new("perspective_name", "the perspective, for projections").type_name().spare()

@@ -94,8 +94,8 @@ impl TableRow {
 
 /// The short name of the table that a lane is in.
 pub(super) fn table_of(lane: &Blocked) -> String {
-    WorkTable::from_wh_name(&lane.place.1)
-        .map_or_else(|| lane.place.1.clone(), |table| table.name().to_owned())
+    WorkTable::from_wh_name(&lane.place.table)
+        .map_or_else(|| lane.place.table.clone(), |table| table.name().to_owned())
 }
 
 pub(super) fn summary(samples: u64) -> Summary {
@@ -149,8 +149,8 @@ const STREAMS: &[Field<DiagnosedLane>] = &[
         .shows(|row| row.cause.as_ref().map(Cause::name).into()),
     Column::new("stalled", "whether the head never moves by itself")
         .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
-    Column::new("since", "when the head was stored").shows(|row| row.lane.place.0.into()),
-    Column::new("message_id", "the head").shows(|row| row.lane.place.4.into()),
+    Column::new("since", "when the head was stored").shows(|row| row.lane.place.since.into()),
+    Column::new("message_id", "the head").shows(|row| row.lane.place.head.into()),
 ];
 
 const OPERATIONS: &[Field<OpenOperation>] = &[

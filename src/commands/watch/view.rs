@@ -14,7 +14,7 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::tools::text::escape_terminal;
 use crate::settings::ConnectTarget;
 use crate::store::service::dead_letter_totals::DeadLetterTotals;
-use crate::store::service::streams::Blocked;
+use crate::store::service::streams::{self, Blocked};
 use crate::ui::{Key, Line};
 use crate::view::Layout;
 
@@ -41,7 +41,7 @@ pub(super) struct LaneId {
 
 impl LaneId {
     fn of(lane: &Blocked) -> Self {
-        let (_, table, _, perspective, head) = lane.place.clone();
+        let streams::Place { table, perspective, head, .. } = lane.place.clone();
         Self { id: lane.stream_id().unwrap_or(head), table, perspective }
     }
 }
@@ -226,7 +226,7 @@ impl View {
         let cause = self.sample.vitals.cause(lane);
         let name = cause.as_ref().map_or("cannot be read", Cause::name);
         let stands = if cause.as_ref().is_some_and(Cause::stalls) { "stuck" } else { "waits" };
-        let (table, since) = (table_of(lane), lane.place.0.ago(now));
+        let (table, since) = (table_of(lane), lane.place.since.ago(now));
         (Item::Stream(place), format!("{id}  {stands}  {since}  {}: {name}", display_name(&table)))
     }
 }

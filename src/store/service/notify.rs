@@ -81,8 +81,9 @@ pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &str) -> Result<usize> {
 pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limits) {
     if committed.capabilities().function("ring_doorbells") {
         committed.settle_again(limits);
-        let _ =
-            committed.batch("send the queued notifications", [Inline::new(sql!("service/notify/queued.sql"))]).await;
+        let _ = committed
+            .batch("send the queued notifications", [Inline::new(sql!("service/notify/queued.sql"))])
+            .await;
     }
 }
 

@@ -52,7 +52,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
 fn behind(found: &BlockedLanes, circumstances: &Circumstances, stalled: i64) -> String {
     let stalls =
         |lane: &&Blocked| lane.head.as_read().is_some_and(|head| cause(head, circumstances).stalls());
-    let counted = |lane: &Blocked| match lane.place.1 == WorkTable::Inbox.wh_name() {
+    let counted = |lane: &Blocked| match lane.place.table == WorkTable::Inbox.wh_name() {
         // Nothing waits behind an inbox message.
         true => Some(0),
         false => lane.followers,

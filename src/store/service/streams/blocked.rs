@@ -51,14 +51,24 @@ pub struct Blocked {
     pub oldest_follower_at: Option<Instant>,
 }
 
-/// The sort key of a lane: since, table, stream (nil if none), perspective, head.
-pub type Place = (Instant, String, Uuid, String, Uuid);
+/// The sort key of a lane. The one that has waited longest comes first.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Place {
+    pub since: Instant,
+    /// The table's name in the database.
+    pub table: String,
+    /// Nil for a row without a stream.
+    pub stream: Uuid,
+    /// Empty unless the lane is a projection.
+    pub perspective: String,
+    pub head: Uuid,
+}
 
 impl Blocked {
     pub fn stream_id(&self) -> Option<Uuid> {
         match self.row() {
             Some(row) => row.stream_id,
-            None => Some(self.place.2).filter(|stream| !stream.is_nil()),
+            None => Some(self.place.stream).filter(|stream| !stream.is_nil()),
         }
     }
 
@@ -176,9 +186,13 @@ pub async fn blocked(
         streams.push((survey.streams.all, stream_ids.unwrap_or_default()));
         stuck.push((survey.streams.stuck, stuck_ids.unwrap_or_default()));
         places.extend(lines.into_iter().filter_map(|line| {
-            let perspective = line.perspective_name.unwrap_or_default();
-            let stream = line.stream_id.unwrap_or_default();
-            Some((line.since?, table.wh_name().to_owned(), stream, perspective, line.message_id?))
+            Some(Place {
+                since: line.since?,
+                table: table.wh_name().to_owned(),
+                stream: line.stream_id.unwrap_or_default(),
+                perspective: line.perspective_name.unwrap_or_default(),
+                head: line.message_id?,
+            })
         }));
     }
     let ((all, more), (stuck, more_stuck)) = (distinct_streams(&streams), distinct_streams(&stuck));
@@ -274,9 +288,9 @@ impl Search<'_> {
         };
         let find = Inline::new(sql).int(i32::try_from(self.limit).unwrap_or(i32::MAX));
         let find = match self.after {
-            Some(((since, table, stream, perspective, message), included)) => {
+            Some((Place { since, table, stream, perspective, head }, included)) => {
                 let find = find.time(*since).typed(table).id(*stream).typed(perspective);
-                find.id(*message).flag(included)
+                find.id(*head).flag(included)
             }
             None => find.nulls(5).flag(false),
         };
@@ -307,8 +321,8 @@ impl Search<'_> {
 
 /// Fetches the heads at these places with their context. Follow-up queries go in the same batch.
 async fn complete(tx: &mut ReadTx<'_>, places: Vec<Place>, count_outbox: bool) -> Result<Vec<Blocked>> {
-    let ids: Vec<Uuid> = places.iter().map(|(.., id)| *id).collect();
-    let table = rows::only_table(places.iter().map(|(_, table, ..)| table.as_str()));
+    let ids: Vec<Uuid> = places.iter().map(|place| place.head).collect();
+    let table = rows::only_table(places.iter().map(|place| place.table.as_str()));
     if !ids.is_empty() {
         let mut asked = Vec::from(rows::ask_surrounded(tx, &ids, table));
         let followed = FOLLOWED.into_iter().filter(|table| count_outbox || *table != WorkTable::Outbox);
@@ -318,7 +332,7 @@ async fn complete(tx: &mut ReadTx<'_>, places: Vec<Place>, count_outbox: bool) -
     let mut rows: BTreeMap<RowKey, Decoded<RowFacts>> =
         surrounded(tx, &ids, table).await?.into_iter().collect();
     let head = |place: Place| {
-        let key = RowKey { table: WorkTable::from_wh_name(&place.1)?, message_id: place.4 };
+        let key = RowKey { table: WorkTable::from_wh_name(&place.table)?, message_id: place.head };
         Some(Blocked { head: rows.remove(&key)?, place, followers: None, oldest_follower_at: None })
     };
     Ok(places.into_iter().filter_map(head).collect())
@@ -336,8 +350,8 @@ const FOLLOWED: [WorkTable; 2] = [WorkTable::Outbox, WorkTable::Perspective];
 
 /// Asks for the rows behind a table's heads. Returns `None` if no head there has a stream.
 fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Place>) -> Option<Inline> {
-    let heads = places.into_iter().filter(|place| place.1 == table.wh_name() && !place.2.is_nil());
-    let heads: Vec<Uuid> = heads.map(|(.., head)| *head).collect();
+    let heads = places.into_iter().filter(|place| place.table == table.wh_name() && !place.stream.is_nil());
+    let heads: Vec<Uuid> = heads.map(|place| place.head).collect();
     let sql = match table {
         WorkTable::Outbox => sql!("service/streams/outbox_followers.sql"),
         _ => sql!("service/streams/perspective_followers.sql"),
@@ -364,7 +378,7 @@ async fn count_followers(
         let found = read::<Followers>(DOING, &found)?.into_iter().map(|row| (row.message_id, row));
         let found: BTreeMap<Uuid, Followers> = found.collect();
         for lane in lanes.iter_mut().filter(|lane| blocking(lane)) {
-            let of_lane = found.get(&lane.place.4);
+            let of_lane = found.get(&lane.place.head);
             lane.followers = Some(of_lane.map_or(0, |row| row.followers));
             lane.oldest_follower_at = of_lane.and_then(|row| row.oldest_follower_at);
         }

@@ -20,9 +20,19 @@ use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, Statement, statement};
 use crate::store::service::parts::{self, Part};
 
-/// The sort key of an entry: stream, table (1 outbox, 2 inbox, 3 perspective), perspective, time, id, dead letter (nil
-/// for a work row).
-pub type EntryKey = (Uuid, i32, String, Instant, Uuid, Uuid);
+/// The sort key of an entry: stream by stream, table by table, in each table's own order.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct EntryKey {
+    pub stream_id: Uuid,
+    /// 1 is the outbox, 2 the inbox and 3 the projections.
+    pub table_number: i32,
+    pub perspective: String,
+    pub at: Instant,
+    /// The id that orders entries of the same time.
+    pub tie: Uuid,
+    /// Nil for a work row.
+    pub dead_letter_id: Uuid,
+}
 
 /// A work row or dead letter in a timeline.
 #[derive(Clone, Debug)]
@@ -58,7 +68,15 @@ struct PositionRow {
 
 impl PositionRow {
     fn key(&self) -> EntryKey {
-        (self.stream_id, self.place, self.perspective.clone(), self.at, self.tie, self.dead_letter_id)
+        let Self { stream_id, place, at, tie, dead_letter_id, .. } = *self;
+        EntryKey {
+            stream_id,
+            table_number: place,
+            perspective: self.perspective.clone(),
+            at,
+            tie,
+            dead_letter_id,
+        }
     }
 
     fn row(&self) -> RowKey {
@@ -84,12 +102,12 @@ pub async fn timeline(
             .bind(streams.to_vec())
             .bind(messages.map(<[Uuid]>::to_vec))
             .bind(limit)
-            .bind(after.map(|(key, _)| key.0))
-            .bind(after.map(|(key, _)| key.1))
-            .bind(after.map(|(key, _)| key.2.clone()))
-            .bind(after.map(|(key, _)| key.3))
-            .bind(after.map(|(key, _)| key.4))
-            .bind(after.map(|(key, _)| key.5))
+            .bind(after.map(|(key, _)| key.stream_id))
+            .bind(after.map(|(key, _)| key.table_number))
+            .bind(after.map(|(key, _)| key.perspective.clone()))
+            .bind(after.map(|(key, _)| key.at))
+            .bind(after.map(|(key, _)| key.tie))
+            .bind(after.map(|(key, _)| key.dead_letter_id))
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
     let inbox = on_inbox!(tx.capabilities().split_inbox(), sql!("service/streams/timeline_inbox.sql"));
