@@ -94,7 +94,7 @@ impl<V: Verb> AnyVerb for V {
             let subjects = if describe { self.subjects(tx, &planned).await? } else { BTreeMap::new() };
             items::object_to_count(&mut planned, terms.expected);
             self.judge_batch(&mut planned, terms.given);
-            Ok(Forecast { items: planned.into_iter().map(without_facts).collect(), subjects })
+            Ok(Forecast { items: planned.into_iter().map(|item| item.map_facts(drop)).collect(), subjects })
         })
     }
 
@@ -107,10 +107,4 @@ impl<V: Verb> AnyVerb for V {
     ) -> LocalBoxFuture<'a, Result<Vec<Outcome>>> {
         Box::pin(items::change(tx, self, claim, terms, on_locked))
     }
-}
-
-fn without_facts<F>(
-    Planned { named, target, objections, warnings, effect, facts }: Planned<F>,
-) -> Planned<()> {
-    Planned { named, target, objections, warnings, effect, facts: facts.map(drop) }
 }

@@ -4,6 +4,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::signature::{ErrorSignature, normalized, signature};
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::domain::work_row::WorkRow;
+use crate::view::short_type;
 
 const ERROR_WIDTH: usize = 120;
 
@@ -29,8 +30,7 @@ impl Subject {
 
     /// The type without namespace and assembly, and the first line of the error.
     pub fn describe(&self) -> String {
-        let name = self.name.split(',').next().unwrap_or_default();
-        let name = name.rsplit('.').next().unwrap_or_default();
+        let name = short_type(&self.name);
         let error = escape_terminal(first_line(self.error.as_deref().unwrap_or_default())).into_owned();
         let error = truncate_width(&error, ERROR_WIDTH);
         let parts = [escape_terminal(name).into_owned(), error.into_owned()];

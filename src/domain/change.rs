@@ -267,6 +267,11 @@ pub struct Planned<F> {
 }
 
 impl<F> Planned<F> {
+    pub fn map_facts<G>(self, change: impl FnOnce(F) -> G) -> Planned<G> {
+        let Self { named, target, objections, warnings, effect, facts } = self;
+        Planned { named, target, objections, warnings, effect, facts: facts.map(change) }
+    }
+
     /// An id that names no row.
     pub fn unknown(named: Uuid, message: impl Into<String>) -> Self {
         Self::no_row(named, Objection::new(NOT_FOUND, message))

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use super::backoff::Counter;
+use super::backoff::{Counter, tries_left};
 use super::failure_reason::FailureReason;
 use super::status::MessageStatus;
 use super::tables::WorkTable;
@@ -60,6 +60,11 @@ impl WorkRow {
     /// Which column [`tries`](Self::tries) is.
     pub fn counter(&self) -> Counter {
         if self.failures.is_some() { Counter::Failures } else { Counter::Attempts }
+    }
+
+    /// Whether the next claim moves the row to the dead letters without running it, if the service allows `cap` tries.
+    pub fn is_at_cap(&self, cap: i32) -> bool {
+        tries_left(self.table, self.counter(), self.tries(), cap) == 0
     }
 
     /// Whether the row is parked without an end time.

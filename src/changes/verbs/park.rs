@@ -93,7 +93,7 @@ impl Verb for Parking {
             item.objections.extend(work::state_missing(row, self.guards.table()));
             item.objections.extend(work::coalescing(row));
             item.warnings.extend(self.lines.freezes(row));
-            if until != Instant::Infinity && cap::at_cap(row, DEFAULT_MAX_ATTEMPTS) {
+            if until != Instant::Infinity && row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
                 item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
             }
             retention::check(item, Some(until), (retention, now), self.guards.table());

@@ -87,7 +87,7 @@ impl Verb for Releasing {
                     time => format!("it still waits until {}", time.rfc3339()),
                 });
             }
-            if cap::at_cap(row, DEFAULT_MAX_ATTEMPTS) {
+            if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
                 item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
             }
             item.warnings.extend(work::hard_to_claim(row, tx.capabilities()));

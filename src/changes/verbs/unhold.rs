@@ -58,7 +58,7 @@ impl Verb for Unholding {
             let next_at = |letter: &DeadLetter| {
                 before.get(&letter.dead_letter_id).copied().flatten().filter(|time| *time > now)
             };
-            let mut item = with_facts(item, |found| HeldLetter { next_at: next_at(&found.letter), found });
+            let mut item = item.map_facts(|found| HeldLetter { next_at: next_at(&found.letter), found });
             let Some(HeldLetter { found, next_at }) = &item.facts else { return item };
             let letter = &found.letter;
             item.objections.extend(disposition::given_up(letter));
@@ -103,17 +103,6 @@ impl Verb for Unholding {
             facts.next_at
         })
         .await
-    }
-}
-
-fn with_facts<A, B>(item: Planned<A>, change: impl FnOnce(A) -> B) -> Planned<B> {
-    Planned {
-        named: item.named,
-        target: item.target,
-        objections: item.objections,
-        warnings: item.warnings,
-        effect: item.effect,
-        facts: item.facts.map(change),
     }
 }
 

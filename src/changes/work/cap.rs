@@ -4,7 +4,7 @@
 use clap::Args;
 use serde::{Deserialize, Serialize};
 
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, tries_left};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{Objection, Planned};
 use crate::domain::work_row::WorkRow;
 use crate::flags::at_least::at_least;
@@ -36,7 +36,7 @@ impl CapFlags {
     /// Objects to running a row at the cap, or only warns with `--keep-attempts`.
     pub fn check(self, item: &mut Planned<WorkRow>) {
         let Some(row) = item.facts.as_ref() else { return };
-        if !at_cap(row, self.max_attempts) {
+        if !row.is_at_cap(self.max_attempts) {
             return;
         }
         let fate = fate(row, self.max_attempts);
@@ -47,11 +47,6 @@ impl CapFlags {
             item.objections.push(Objection::unless(RESET, "at-cap", message));
         }
     }
-}
-
-/// Whether the next claim of the row dead-letters it.
-pub fn at_cap(row: &WorkRow, cap: i32) -> bool {
-    tries_left(row.table, row.counter(), row.tries(), cap) == 0
 }
 
 /// Describes what the next claim does to a row at the cap.

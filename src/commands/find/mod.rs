@@ -16,6 +16,7 @@ use crate::context::Context;
 use crate::domain::printed::{command, quote};
 use crate::domain::scope::Scope;
 use crate::domain::sought::SearchText;
+use crate::domain::tools::duration;
 use crate::domain::tools::duration::exact;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
@@ -250,9 +251,7 @@ impl Find {
 
     /// The time limit to suggest for another try.
     fn longer_limit(&self) -> String {
-        humantime::format_duration(self.within.saturating_mul(12).max(Duration::from_secs(60)))
-            .to_string()
-            .replace(' ', "")
+        duration::argument(self.within.saturating_mul(12).max(Duration::from_secs(60)))
     }
 }
 

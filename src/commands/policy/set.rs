@@ -13,7 +13,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::settings::environment_name;
 use crate::store::record::approvals::{self, Rule};
-use crate::store::{AuditedTx, Mode, Request, Settled};
+use crate::store::{AuditedTx, Mode, Request};
 
 /// Matches every action or every environment.
 const ANY: &str = "any";
@@ -109,9 +109,8 @@ impl Set {
                 _ => error,
             })?;
         context.adopt_server_clock();
-        let Settled { operation_id, .. } = settled;
         let kind = if self.change.dry_run { &PREVIEW } else { &KIND };
-        report(context, kind, Action::Policy, &Settled { operation_id, ..settled }, &[], false)?;
+        report(context, kind, Action::Policy, &settled, &[], false)?;
         Ok(ExitStatus::Ok)
     }
 }

@@ -40,7 +40,7 @@ impl Report {
     /// Reads the report of each service in scope. It prints nothing.
     pub async fn gather(&self, context: &mut Context<'_>) -> Result<Vec<Incident>> {
         let usual = context.store.limits().statement;
-        let within = self.within.unwrap_or(if usual.is_zero() { WITHIN } else { usual.min(WITHIN) });
+        let within = self.within.unwrap_or(usual.min(WITHIN));
         // Allow at least a millisecond, because PostgreSQL reads zero as no limit.
         context.store.limit_statements(within.max(Duration::from_millis(1)));
         let incidents = self.read_services(context).await;

@@ -14,6 +14,7 @@ use crate::domain::printed::quote;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
+use crate::domain::tools::duration;
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{PARENT_OPERATION, PARENT_SERVER};
@@ -118,9 +119,7 @@ pub fn launcher(context: &Context<'_>, book: &Runbook, parent: Option<uuid::Uuid
             env = std::mem::take(&mut env).with(name, value);
         }
     };
-    let duration = |limit: Option<std::time::Duration>| {
-        limit.map(|limit| humantime::format_duration(limit).to_string().replace(' ', "").into())
-    };
+    let duration = |limit: Option<std::time::Duration>| limit.map(|limit| duration::argument(limit).into());
     // A profile given by flag must not conflict with an inherited URL, and vice versa.
     if connection.profile.is_some() {
         set("WHIZBANG_DATABASE_URL", Some(OsString::new()));

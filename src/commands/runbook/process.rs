@@ -15,6 +15,7 @@ use tokio::process::{Child, Command};
 
 use crate::domain::printed::program;
 use crate::domain::runbook::{Step, StepOutput};
+use crate::domain::tools::duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, PARENT_OPERATION};
 
@@ -51,7 +52,7 @@ impl Launcher {
             command.args(["-o", "json"]);
         }
         if let Some(timeout) = step.timeout {
-            command.arg("--timeout").arg(humantime::format_duration(timeout).to_string().replace(' ', ""));
+            command.arg("--timeout").arg(duration::argument(timeout));
         }
         command.args(values).env_clear().envs(self.environment.iter().map(|(name, value)| (name, value)));
         // Standard input is not passed on, because it is unclear which step should get it.

@@ -6,12 +6,11 @@ use super::cause::{Cause, DeadLease, NeverClaimable, Unclaimed};
 use super::circumstances::{Circumstances, Promotion, RowFacts};
 use super::lane::Diagnosed;
 use super::sentence::{messages, runs_out};
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, tries_left};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::judgement::Verdict;
 use crate::domain::printed::Command;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
-use crate::domain::work_row::WorkRow;
 
 /// One thing an operator can do.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -166,7 +165,7 @@ impl RemedyInputs<'_> {
     /// Whether the next claim dead-letters the row without running it, assuming the default cap.
     fn out_of_tries(&self) -> bool {
         let row = &self.facts.row;
-        self.around.promotion != Promotion::Impossible && at_cap(row)
+        self.around.promotion != Promotion::Impossible && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
     }
 
     /// What the service does next with a message that has no tries left.
@@ -315,7 +314,7 @@ impl RemedyInputs<'_> {
         }
         let row = &self.facts.row;
         let mut more = Vec::new();
-        if at_cap(row) {
+        if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
             more.push("--reset-attempts");
         }
         if row.at_most_once.is_some() {
@@ -422,9 +421,4 @@ impl RemedyInputs<'_> {
 /// `1 more is`, `3 more are`.
 fn are(count: i64) -> String {
     if count == 1 { "1 more is".to_owned() } else { format!("{count} more are") }
-}
-
-/// Whether a claim dead-letters the row, assuming the default cap.
-fn at_cap(row: &WorkRow) -> bool {
-    tries_left(row.table, row.counter(), row.tries(), DEFAULT_MAX_ATTEMPTS) == 0
 }

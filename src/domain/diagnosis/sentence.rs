@@ -113,8 +113,7 @@ pub(super) fn asked(facts: &RowFacts, cause: &Cause, first: Option<Uuid>, now: I
 
 /// Whether the next instance that takes the message gives it up without running it.
 fn is_used_up(facts: &RowFacts) -> bool {
-    let row = &facts.row;
-    backoff::tries_left(row.table, row.counter(), row.tries(), backoff::DEFAULT_MAX_ATTEMPTS) == 0
+    facts.row.is_at_cap(backoff::DEFAULT_MAX_ATTEMPTS)
 }
 
 /// Describes the message's state, as the rest of a sentence that begins with its id.

@@ -15,6 +15,11 @@ pub fn coarse(duration: Duration) -> String {
     render(duration, 10)
 }
 
+/// Formats in full and as one word, as a flag takes it: `1h5m30s`.
+pub fn argument(duration: Duration) -> String {
+    humantime::format_duration(duration).to_string().replace(' ', "")
+}
+
 /// Drops the second unit once the first reaches `alone_from`.
 fn render(duration: Duration, alone_from: u64) -> String {
     let seconds = duration.as_secs();

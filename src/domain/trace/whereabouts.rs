@@ -1,7 +1,7 @@
 //! Describes where a message is and what happens to it next, claiming no more than the rows show.
 
 use super::MessageTrace;
-use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain, tries_left};
+use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain};
 use crate::domain::dead_letter::Next;
 use crate::domain::printed::{Command, command};
 use crate::domain::replay::choice::only_by_service;
@@ -109,7 +109,7 @@ impl MessageTrace {
                 }
             };
         }
-        let fatal = tries_left(row.table, row.counter(), row.tries(), DEFAULT_MAX_ATTEMPTS) == 0;
+        let fatal = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
         let death = if fatal {
             "; the service then moves it to the dead letters without running it, unless it is set to allow more attempts"
         } else {

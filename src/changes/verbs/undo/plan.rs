@@ -323,7 +323,7 @@ fn warn_of_fate(
     let leased = row.instance_id.is_some() && options.method == UndoMethod::Row;
     if sooner {
         item.warnings.extend(work::at_most_once(&row).map(|objection| objection.message));
-        if !options.reset_attempts && cap::at_cap(&row, options.max_attempts) {
+        if !options.reset_attempts && row.is_at_cap(options.max_attempts) {
             item.warnings.push(cap::fate(&row, options.max_attempts));
         }
     }

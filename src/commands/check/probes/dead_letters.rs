@@ -2,6 +2,7 @@
 
 use super::{Measure, Probe, Reading, ServiceCache, counted};
 use crate::domain::check::Value;
+use crate::domain::tools::duration;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letter_totals;
@@ -17,7 +18,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let mut command = "dlq list --status undecided".to_owned();
     let mut since = String::new();
     if let Some(within) = cache.options.new_within {
-        let within = humantime::format_duration(within).to_string().replace(' ', "");
+        let within = duration::argument(within);
         command = format!("{command} --newer-than {within}");
         since = format!(" died within {within}");
     }
