@@ -17,12 +17,17 @@
 //! | `-- lacks: ..` | the file is used only for schemas without these |
 //! | `-- with: FILE` | follows that file, which begins with `WITH`; this one then begins with a comma |
 //! | `-- also with: FILE` | the same, but it is also sent alone |
+//! | `-- shapes: FILE, ..` | reads `outbox_rows` or `perspective_rows`; it begins with a comma instead of `WITH` |
 //! | `-- around: FILE` | is embedded in that file |
 //! | `-- then: FILE` | that file follows, such as `service/writes/rows/give.sql`, which changes the rows that this one has found |
 //! | `-- where more is asked:` .. `-- end` | the lines in between are left out for a first page without filters |
 //!
-//! A column that some schemas lack is named without its table, inside of
-//! `FROM (SELECT NULL::int AS failures) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column, the name resolves to the
+//! Only `service/shapes/` knows how the work tables differ between schemas. Read `outbox_rows`, `inbox_rows` (or `inbox_states`) and
+//! `perspective_rows`. A statement names a work table itself where it locks, writes or compares whole rows, or needs only columns that
+//! every schema has: the shape would be the table itself then, and would only cost time to parse.
+//!
+//! In other tables, a column that some schemas lack is named without its table, inside of
+//! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column, the name resolves to the
 //! outer null. A table that some schemas lack needs a file of its own.
 //!
 //! The server plans each statement with its values. A `CASE` on a parameter therefore costs nothing and keeps the index, in a

@@ -177,12 +177,9 @@ const LOCKS: [&str; 3] =
 /// of the service that changes rows.
 #[test]
 fn only_listed_statements_change_or_lock_rows_of_the_service() {
-    let folder = root().join("store");
     let sources = sources();
     let (mut found, mut locks) = (Vec::new(), Vec::new());
-    for file in files(&folder, "sql") {
-        let text = fs::read_to_string(&file).unwrap();
-        let name = file.strip_prefix(&folder).unwrap().to_str().unwrap().to_owned();
+    for (name, text) in statements() {
         let (changes, locks_some) = (!changed_tables(&text).is_empty(), locks_rows(&text));
         if !changes && !locks_some && !calls_a_change(&text) {
             continue;
@@ -207,6 +204,39 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
         ["wh_outbox"]
     );
     assert_eq!(changed_tables("SELECT FROM wh_inbox AS d FOR UPDATE OF d"), Vec::<&str>::new());
+}
+
+/// The statements that lock, write or compare whole rows, and so name the two tables of a split inbox themselves.
+const ON_BOTH_INBOX_TABLES: [&str; 5] = [
+    "service/rows/record_inbox.sql",
+    "service/writes/compared/inbox_split.sql",
+    "service/writes/replay/came_out_linked_inbox.sql",
+    "service/writes/rows/lock_inbox.sql",
+    "service/writes/rows/put_in_inbox.sql",
+];
+
+#[test]
+fn only_the_shapes_know_how_the_work_tables_differ() {
+    let mut naming = Vec::new();
+    for (name, text) in statements().into_iter().filter(|(name, _)| !name.starts_with("service/shapes/")) {
+        if tables_of(&text).contains("wh_inbox_state") {
+            naming.push(name.clone());
+        }
+        for shim in text.lines().filter(|line| line.contains(") AS absent")) {
+            let columns = ["coalesce_group", "emission_position", "failures", "partition_number"];
+            assert!(!columns.iter().any(|column| shim.contains(column)), "{name} should read a shape");
+        }
+    }
+    assert_eq!(naming, ON_BOTH_INBOX_TABLES);
+}
+
+/// Each `.sql` file of the store with its text, in the order of their names.
+fn statements() -> Vec<(String, String)> {
+    let folder = root().join("store");
+    let named = |file: PathBuf| {
+        (file.strip_prefix(&folder).unwrap().to_str().unwrap().to_owned(), fs::read_to_string(&file).unwrap())
+    };
+    files(&folder, "sql").into_iter().map(named).collect()
 }
 
 /// The service's tables that a statement changes. The placeholder `{table}` counts as one.
@@ -276,8 +306,8 @@ fn sql_is_kept_in_sql_files() {
     ];
     for source in sources() {
         let tests = source.code.find("#[cfg(test)]").unwrap_or(source.code.len());
-        // This fragment only joins SQL files into one statement, so it does not count.
-        let code = &source.code[..tests].replace("\"WITH known AS (\"", "");
+        // These fragments only join SQL files into one statement, so they do not count.
+        let code = &source.code[..tests].replace("\"WITH known AS (\"", "").replace("\"WITH \"", "");
         if source.module() == "demo" || printed.iter().any(|name| source.name.starts_with(name)) {
             continue;
         }

@@ -55,7 +55,8 @@ struct SentStatement {
 fn sent() -> Vec<SentStatement> {
     let files: BTreeMap<String, String> = statements().into_iter().collect();
     let named = |text| {
-        let parts = ["-- with:", "-- also with:", "-- around:", "-- then:"].map(|label| header(text, label));
+        let parts = ["-- with:", "-- also with:", "-- shapes:", "-- around:", "-- then:"]
+            .map(|label| header(text, label));
         parts.concat().into_iter().map(|part| part.split_once(" on ").map_or(part, |(part, _)| part))
     };
     let parts: BTreeSet<&str> = files
@@ -101,9 +102,15 @@ fn on_tables(files: &BTreeMap<String, String>, (name, text): (String, String)) -
 fn forms(files: &BTreeMap<String, String>, name: &str) -> Vec<(String, String)> {
     let text = &files[name];
     let (with, also) = (header(text, "-- with:"), header(text, "-- also with:"));
+    let shapes: Vec<&str> = header(text, "-- shapes:").iter().map(|shape| files[*shape].as_str()).collect();
+    // The statement with its shapes, after `WITH` or a comma.
+    let shaped = |first: &str| match shapes.as_slice() {
+        [] => text.clone(),
+        shapes => format!("{}{first}{}{text}", needs(&[text]), shapes.join(",")),
+    };
     let mut sent = Vec::new();
     if with.is_empty() {
-        sent.push((name.to_owned(), text.clone()));
+        sent.push((name.to_owned(), shaped("WITH ")));
     }
     let (begin, end) = match header(text, "-- around:").first() {
         Some(around) => (format!("{}(", files[*around]), ")) AS c"),
@@ -117,7 +124,7 @@ fn forms(files: &BTreeMap<String, String>, name: &str) -> Vec<(String, String)> 
             let mut needs = [header(text, "-- needs:"), header(&before, "-- needs:")].concat();
             needs.retain(|need| !lacks.contains(need));
             let (needs, lacks) = (needs.join(", "), lacks.join(", "));
-            let whole = format!("-- needs: {needs}\n-- lacks: {lacks}\n{begin}{before}{text}{end}");
+            let whole = format!("-- needs: {needs}\n-- lacks: {lacks}\n{begin}{before}{}{end}", shaped(","));
             sent.push((format!("{name} with {first}"), whole));
         }
     }
@@ -280,7 +287,7 @@ fn locking_statements_name_the_real_tables() {
     assert!(locking.len() > 5);
     for SentStatement { name, text, .. } in locking {
         assert!(
-            !["inbox_rows", "inbox_states", "work"]
+            !["outbox_rows", "inbox_rows", "inbox_states", "perspective_rows", "work"]
                 .iter()
                 .any(|shape| text.contains(&format!(" {shape} AS "))),
             "{name}"

@@ -99,10 +99,20 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     arguments
 }
 
-/// A statement of several files.
+/// A statement of several files, each after the shape that it names.
 fn on<const N: usize>(files: [&str; N]) -> String {
-    let sql = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
-    files.map(|file| fs::read_to_string(sql.join(file)).unwrap()).concat()
+    let read = |file: &str| {
+        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store").join(file)).unwrap()
+    };
+    let mut sql = String::new();
+    for text in files.map(read) {
+        if let Some(shape) = text.lines().find_map(|line| line.strip_prefix("-- shapes: ")) {
+            sql.push_str(if sql.is_empty() { "WITH " } else { "," });
+            sql.push_str(&read(shape));
+        }
+        sql.push_str(&text);
+    }
+    sql
 }
 
 async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: TestDatabase) {
@@ -207,7 +217,7 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
          ANALYZE wh_outbox",
     )
     .await;
-    let sql = include_str!("../../src/store/service/streams/blocked_outbox.sql");
+    let sql = &on(["service/streams/blocked_outbox.sql"]);
     let mut arguments = first_page();
     arguments.add(false).unwrap();
     arguments.add(false).unwrap();
@@ -347,13 +357,14 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     let remove = include_str!("../../src/store/service/writes/rows/remove.sql");
     let remove = remove.replace("{table}", "wh_inbox").replace("{key}", "message_id");
     asked.push((&remove, with_ids()));
+    let find_neighbours = on(["service/replay/outbox_neighbours.sql"]);
     if db.era() >= Era::D {
         let mut neighbours = PgArguments::default();
         neighbours.add(ids[..10].to_vec()).unwrap();
         neighbours.add(Vec::<Uuid>::new()).unwrap();
         neighbours.add(false).unwrap();
         neighbours.add(ids[..10].to_vec()).unwrap();
-        asked.push((include_str!("../../src/store/service/replay/outbox_neighbours.sql"), neighbours));
+        asked.push((&find_neighbours, neighbours));
     }
     for (sql, arguments) in asked {
         let plan = plan(&db, sql, arguments).await;

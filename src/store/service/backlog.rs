@@ -3,7 +3,7 @@
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
-use super::filters::on_inbox;
+use super::filters::on_work_tables;
 use super::parts::{self, Part};
 use crate::domain::backoff;
 use crate::domain::histogram::ahead_bounds;
@@ -41,7 +41,7 @@ pub struct Scheduled {
 /// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same rule as in
 /// [`backoff::explain`].
 pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
-    let sql = on_inbox!(tx.capabilities().split_inbox(), sql!("service/backlog/scheduled.sql"));
+    let sql = on_work_tables!(tx.capabilities().split_inbox(), sql!("service/backlog/scheduled.sql"));
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
         .filter_map(|tries| i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok())
         .collect();

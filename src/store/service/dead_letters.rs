@@ -7,7 +7,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::filters::{self, FilterContext, on_dead_letters};
+use super::filters::{self, FilterContext, on_dead_letters, on_inbox};
 use super::judged::Admitted;
 use super::parts;
 use super::writes::rows;
@@ -203,7 +203,7 @@ pub async fn put_back_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
     }
-    let find = statement(sql!("service/dead_letters/put_back.sql")).bind(ids.to_vec());
+    let find = statement(on_inbox!(true, sql!("service/dead_letters/put_back.sql"))).bind(ids.to_vec());
     let found: Vec<PutBack> = tx.rows("look what became of the messages", find).await?;
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }

@@ -25,6 +25,29 @@ macro_rules! on_dead_letters {
     };
 }
 
+/// Builds a statement on `outbox_rows`, which presents any outbox in the newest shape.
+macro_rules! on_outbox {
+    ($($part:expr),+) => {
+        concat!("WITH ", sql!("service/shapes/outbox.sql"), $($part),+)
+    };
+}
+
+/// Like [`on_outbox`], for `perspective_rows`.
+macro_rules! on_perspective {
+    ($($part:expr),+) => {
+        concat!("WITH ", sql!("service/shapes/perspective.sql"), $($part),+)
+    };
+}
+
+/// Like [`on_inbox`], with `outbox_rows` and `perspective_rows` as well.
+macro_rules! on_work_tables {
+    ($split:expr, $($part:expr),+) => {
+        $crate::store::service::filters::on_inbox!(
+            $split, ",", sql!("service/shapes/outbox.sql"), ",", sql!("service/shapes/perspective.sql"), $($part),+
+        )
+    };
+}
+
 /// Builds a statement on `inbox_rows` and `inbox_states`, which present any inbox in the newest shape.
 ///
 /// `$split` says whether inbox state has its own table. A statement with its own CTEs starts with a comma instead of
@@ -86,7 +109,8 @@ macro_rules! on_work_rows {
     (@ $begin:expr, $file:literal, [$($inbox:literal),+], $events:literal, $end:literal) => {
         concat!(
             $begin,
-            "(",
+            "(WITH ",
+            sql!("service/shapes/outbox.sql"),
             sql!("service/work_rows/passing_outbox.sql"),
             sql!($file),
             $(
@@ -97,6 +121,8 @@ macro_rules! on_work_rows {
             )+
             ") UNION ALL (",
             include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/service/shapes/", $events, ".sql")),
+            ",",
+            sql!("service/shapes/perspective.sql"),
             sql!("service/work_rows/passing_perspective.sql"),
             sql!($file),
             ")",
@@ -105,7 +131,10 @@ macro_rules! on_work_rows {
     };
 }
 
-pub(in crate::store) use {on_any_dead_letters, on_dead_letters, on_events, on_inbox, on_work_rows};
+pub(in crate::store) use {
+    on_any_dead_letters, on_dead_letters, on_events, on_inbox, on_outbox, on_perspective, on_work_rows,
+    on_work_tables,
+};
 
 /// The facts about the service that are needed to evaluate a dead letter filter.
 #[derive(Clone, Copy, Debug)]

@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use super::filters::on_outbox;
 use crate::domain::followers::QueuedRow;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -21,7 +22,10 @@ pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<
     let find = match table {
         WorkTable::Outbox => {
             let grouped = tx.capabilities().grouped_rows_block();
-            statement(sql!("service/followers/outbox.sql")).bind(of.to_vec()).bind(ROWS).bind(grouped)
+            statement(on_outbox!(sql!("service/followers/outbox.sql")))
+                .bind(of.to_vec())
+                .bind(ROWS)
+                .bind(grouped)
         }
         WorkTable::Perspective => {
             statement(sql!("service/followers/perspective.sql")).bind(of.to_vec()).bind(ROWS)

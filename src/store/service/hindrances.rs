@@ -7,6 +7,7 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
+use super::filters::on_inbox;
 use super::work_rows::RowKey;
 use crate::domain::diagnosis::{HeldBack, PartitionOwner, Partitions, RowFacts};
 use crate::domain::tools::instant::Instant;
@@ -46,7 +47,8 @@ pub(super) fn held(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
 
 /// Asks who owns the partitions of rows; see [`add`].
 pub(super) fn owners(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
-    Inline::new(if maps(tx) { sql!("service/streams/partition_owners.sql") } else { "" }).ids(ids)
+    Inline::new(if maps(tx) { on_inbox!(true, sql!("service/streams/partition_owners.sql")) } else { "" })
+        .ids(ids)
 }
 
 #[derive(FromRow)]

@@ -2,7 +2,7 @@
 
 use sqlx::FromRow;
 
-use super::filters::{self, on_dead_letters, on_inbox};
+use super::filters::{self, on_dead_letters, on_inbox, on_outbox, on_perspective};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::window::{Series, Window};
 use crate::error::Result;
@@ -63,13 +63,16 @@ pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> 
     let split = tx.capabilities().split_inbox();
     let sql = match table {
         WorkTable::Outbox => {
-            concat!(sql!("service/overview/rows_outbox.sql"), sql!("service/incident/backlog.sql"))
+            on_outbox!(sql!("service/overview/rows_outbox.sql"), sql!("service/incident/backlog.sql"))
         }
         WorkTable::Inbox => {
             on_inbox!(split, sql!("service/overview/rows_inbox.sql"), sql!("service/incident/backlog.sql"))
         }
         WorkTable::Perspective => {
-            concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/incident/backlog.sql"))
+            on_perspective!(
+                sql!("service/overview/rows_perspective.sql"),
+                sql!("service/incident/backlog.sql")
+            )
         }
     };
     let rows: Vec<PeriodRow> = tx.rows("count the backlog", statement(sql).bind(edges(window))).await?;

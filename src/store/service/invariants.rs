@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::capabilities::Capabilities;
 use super::configured::{self, ConfiguredQuery};
-use super::filters::on_inbox;
+use super::filters::{on_inbox, on_outbox};
 use super::{service_settings, streams};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::invariant::{BuiltIn, Invariant, Query, Violation, merged, violations};
@@ -109,7 +109,14 @@ async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
     let one = |sql: &'static str| statement(sql).bind(MAX_ROWS);
     match built_in {
         BuiltIn::InboxWithoutState => {
-            found(tx, one(sql!("service/invariants/inbox_without_state.sql"))).await
+            found(
+                tx,
+                one(concat!(
+                    sql!("service/shapes/stateless_inbox.sql"),
+                    sql!("service/invariants/inbox_without_state.sql")
+                )),
+            )
+            .await
         }
         BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
         BuiltIn::DeadLetterInTwoPlaces => found(tx, one(sql!("service/invariants/in_two_places.sql"))).await,
@@ -161,7 +168,8 @@ struct Parked {
 /// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.
 async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let grouped = tx.capabilities().grouped_rows_block();
-    let find = statement(sql!("service/invariants/blocked_for_ever.sql")).bind(MAX_ROWS).bind(grouped);
+    let find =
+        statement(on_outbox!(sql!("service/invariants/blocked_for_ever.sql"))).bind(MAX_ROWS).bind(grouped);
     let parked: Vec<Parked> = tx.rows(DOING, find).await?;
     let read = parked.len();
     let once = parked.into_iter().filter(|row| message::at_most_once(&row.metadata.0).is_some());

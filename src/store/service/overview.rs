@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use sqlx::FromRow;
 
-use super::filters::on_inbox;
+use super::filters::{on_inbox, on_outbox, on_perspective};
 use super::parts::{self, Part};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
@@ -62,13 +62,16 @@ pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Inline; 3] {
     let count = |table: WorkTable| {
         let sql = match table {
             WorkTable::Outbox => {
-                concat!(sql!("service/overview/rows_outbox.sql"), sql!("service/overview/counts.sql"))
+                on_outbox!(sql!("service/overview/rows_outbox.sql"), sql!("service/overview/counts.sql"))
             }
             WorkTable::Inbox => {
                 on_inbox!(split, sql!("service/overview/rows_inbox.sql"), sql!("service/overview/counts.sql"))
             }
             WorkTable::Perspective => {
-                concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/overview/counts.sql"))
+                on_perspective!(
+                    sql!("service/overview/rows_perspective.sql"),
+                    sql!("service/overview/counts.sql")
+                )
             }
         };
         Inline::new(sql)

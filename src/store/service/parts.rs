@@ -123,7 +123,7 @@ async fn stop_after(
 }
 
 fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
-    let scan = if part == Part::DeadLetters { "FROM wh_dead_letters AS d" } else { "FROM wh_outbox AS w" };
+    let scan = if part == Part::DeadLetters { "FROM wh_dead_letters AS d" } else { "FROM outbox_rows AS w" };
     let operator = match (part, end) {
         (Part::Scheduled, _) => "<=",
         (_, TimeOrder::Oldest) => "<",

@@ -7,7 +7,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::on_events;
+use super::filters::{on_events, on_outbox};
 use super::instances;
 use super::replay_owners::{ReplayCandidates, with_records};
 use crate::domain::dead_letter::DeadLetter;
@@ -215,7 +215,7 @@ pub async fn surroundings(
     if !outbox.is_empty() {
         let streams: BTreeSet<Uuid> = outbox.iter().filter_map(|letter| letter.stream_id).collect();
         let scan = !tx.capabilities().outbox_stream_index();
-        let ask = statement(sql!("service/replay/outbox_neighbours.sql"))
+        let ask = statement(on_outbox!(sql!("service/replay/outbox_neighbours.sql")))
             .bind(ids(&outbox))
             .bind(live.clone())
             .bind(scan)

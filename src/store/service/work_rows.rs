@@ -8,7 +8,7 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::columns::TableSql;
-use super::filters::on_inbox;
+use super::filters::on_work_tables;
 use super::writes::rows;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::message;
@@ -49,7 +49,7 @@ pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
 }
 
 fn by_id_sql(tx: &ReadTx<'_>) -> &'static str {
-    on_inbox!(tx.capabilities().split_inbox(), sql!("service/work_rows/by_id.sql"))
+    on_work_tables!(tx.capabilities().split_inbox(), sql!("service/work_rows/by_id.sql"))
 }
 
 /// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to the lock timeout;

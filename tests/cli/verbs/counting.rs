@@ -22,10 +22,10 @@ async fn slow_operator(db: &TestDatabase, table: WorkTable) -> String {
     let grants = Whizbang::new(db).args(["migrate", "grants", "--role", &role]).run().expect_status(0);
     db.execute(&grants.stdout).await;
     db.execute(&format!(
-        "CREATE OR REPLACE FUNCTION public.see_slowly() RETURNS boolean LANGUAGE plpgsql COST 10000
+        "CREATE OR REPLACE FUNCTION public.see_slowly(int) RETURNS boolean STABLE LANGUAGE plpgsql COST 10000
          AS $$ BEGIN PERFORM pg_catalog.pg_sleep(0.04); RETURN true; END $$;
          ALTER TABLE {name} ENABLE ROW LEVEL SECURITY;
-         CREATE POLICY slow_{role} ON {name} TO {role} USING (public.see_slowly())",
+         CREATE POLICY slow_{role} ON {name} TO {role} USING (public.see_slowly(status))",
         name = table.name()
     ))
     .await;

@@ -1,5 +1,6 @@
 -- needs: wh_outbox, wh_perspective_events
 -- with: service/shapes/inbox_*.sql
+-- shapes: service/shapes/outbox.sql, service/shapes/perspective.sql
 -- Counts unprocessed rows scheduled for later, by table, reason and time left. A wait counts as back-off if the row
 -- failed and the back-off rule puts that failure in the past (facts §3.2).
 -- $1 delay in seconds after each number of tries, from 0 on; the last entry applies to all higher counts
@@ -20,19 +21,18 @@ FROM (
                 THEN 'back-off'
             ELSE 'planned'
         END AS waits
-    FROM (SELECT NULL::text AS coalesce_group, NULL::int AS failures) AS absent
-    CROSS JOIN LATERAL (
+    FROM (
         SELECT 'wh_outbox' AS source_table, w.status, w.attempts AS tries, w.scheduled_for,
-               coalesce_group IS NOT NULL AS coalescing
-        FROM wh_outbox AS w
+               w.coalesce_group IS NOT NULL AS coalescing
+        FROM outbox_rows AS w
         WHERE w.scheduled_for > now() AND w.processed_at IS NULL
         UNION ALL
         SELECT 'wh_inbox', w.status, w.attempts, w.scheduled_for, false
         FROM inbox_states AS w
         WHERE w.scheduled_for > now() AND w.processed_at IS NULL
         UNION ALL
-        SELECT 'wh_perspective_events', w.status, coalesce(failures, w.attempts), w.scheduled_for, false
-        FROM wh_perspective_events AS w
+        SELECT 'wh_perspective_events', w.status, w.tries, w.scheduled_for, false
+        FROM perspective_rows AS w
         WHERE w.scheduled_for > now() AND w.processed_at IS NULL
     ) AS s
 ) AS row

@@ -1,4 +1,5 @@
 -- needs: wh_outbox
+-- shapes: service/shapes/outbox.sql
 -- Lists the waiting rows of these streams in order, matching idx_outbox_stream_run if it exists. Rows waiting to be
 -- grouped never wait for another row, and block only if $3 is set (facts §6.16). "blocks" means that later rows cannot
 -- be claimed before "until". "due" means that the row's own schedule and lease allow a claim (facts §4).
@@ -7,15 +8,14 @@ SELECT line.message_id, line.stream_id, NULL::text AS perspective_name,
        -- Rows created at the same instant do not wait for each other.
        rank() OVER (PARTITION BY line.stream_id ORDER BY line.created_at) AS place,
        NOT line.grouped AS waiting, line.later AS blocks, line.scheduled_for AS until, NOT line.later AND NOT line.leased AS due
-FROM (SELECT NULL::text AS coalesce_group) AS absent
-CROSS JOIN LATERAL (
+FROM (
     SELECT w.message_id, w.stream_id, w.created_at, w.scheduled_for, coalesce(w.scheduled_for > now(), false) AS later,
            w.instance_id IS NOT NULL AND coalesce(w.lease_expiry >= now(), true) AS leased, false AS grouped
-    FROM wh_outbox AS w
-    WHERE w.stream_id = ANY ($1) AND w.processed_at IS NULL AND w.published_at IS NULL AND coalesce_group IS NULL
+    FROM outbox_rows AS w
+    WHERE w.stream_id = ANY ($1) AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
     UNION ALL
     SELECT w.message_id, w.stream_id, w.created_at, w.scheduled_for, true, true, true
-    FROM wh_outbox AS w
-    WHERE $3 AND w.stream_id = ANY ($1) AND w.scheduled_for > now() AND w.processed_at IS NULL AND coalesce_group IS NOT NULL
+    FROM outbox_rows AS w
+    WHERE $3 AND w.stream_id = ANY ($1) AND w.scheduled_for > now() AND w.processed_at IS NULL AND w.coalesce_group IS NOT NULL
     LIMIT $2
 ) AS line

@@ -1,15 +1,12 @@
 -- needs: wh_outbox
+-- shapes: service/shapes/outbox.sql
 -- Finds schedule occurrences that are parked forever in the outbox. The caller checks their metadata for an
 -- at-most-once guarantee.
 -- $1 limit  $2 rows that wait to be grouped block, too (facts §6.16)
-SELECT row.*
-FROM (SELECT NULL::text AS coalesce_group) AS absent
-CROSS JOIN LATERAL (
-    SELECT w.message_id::text AS key,
-           jsonb_build_object('stream_id', w.stream_id, 'message_type', w.message_type, 'created_at', w.created_at) AS details,
-           w.metadata
-    FROM wh_outbox AS w
-    WHERE w.processed_at IS NULL AND w.scheduled_for = 'infinity' AND w.stream_id IS NOT NULL AND (coalesce_group IS NULL OR $2)
-      AND w.metadata::text ILIKE '%scheduleid%'
-    LIMIT $1
-) AS row
+SELECT w.message_id::text AS key,
+       jsonb_build_object('stream_id', w.stream_id, 'message_type', w.message_type, 'created_at', w.created_at) AS details,
+       w.metadata
+FROM outbox_rows AS w
+WHERE w.processed_at IS NULL AND w.scheduled_for = 'infinity' AND w.stream_id IS NOT NULL AND (w.coalesce_group IS NULL OR $2)
+  AND w.metadata::text ILIKE '%scheduleid%'
+LIMIT $1

@@ -1,10 +1,11 @@
 -- needs: wh_outbox, wh_dead_letters, wh_event_store
+-- shapes: service/shapes/outbox.sql
 -- Finds the waiting rows around outbox messages in their streams, and whether later events are still waiting. All
 -- streams are read together, because each query scans the table if idx_outbox_stream_run is missing. Rows awaiting
 -- coalescing are not in that index, but they are scheduled, so idx_outbox_scheduled_for finds them. A UUID's version
 -- digit is its 15th character.
 -- $1 dead letters  $2 instances that are alive  $3 scan instead of using the index  $4 their streams
-WITH dead AS MATERIALIZED (
+, dead AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_id, d.stream_id
     FROM wh_dead_letters AS d
     WHERE d.dead_letter_id = ANY ($1) AND d.source_table = 'wh_outbox'
@@ -12,27 +13,26 @@ WITH dead AS MATERIALIZED (
     SELECT row.*,
            -- Use scalar subqueries here and below, because EXISTS may scan the whole table first.
            NOT row.is_event AND (SELECT e.event_id FROM wh_event_store AS e WHERE e.event_id = row.message_id) IS NULL AS no_event
-    FROM (SELECT NULL::text AS coalesce_group, NULL::bigint AS emission_position) AS absent
-    CROSS JOIN LATERAL (
-        SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, emission_position
+    FROM (
+        SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, w.emission_position
         FROM unnest($4::uuid[]) AS stream (id)
         CROSS JOIN LATERAL (
-            SELECT * FROM wh_outbox AS w
-            WHERE w.stream_id = stream.id AND w.processed_at IS NULL AND w.published_at IS NULL AND coalesce_group IS NULL
+            SELECT * FROM outbox_rows AS w
+            WHERE w.stream_id = stream.id AND w.processed_at IS NULL AND w.published_at IS NULL AND w.coalesce_group IS NULL
             OFFSET 0
         ) AS w
         WHERE NOT $3
         UNION ALL
         -- The scan tests the stream first, because the other columns are stored late in the row.
-        SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, emission_position
-        FROM wh_outbox AS w
+        SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, w.emission_position
+        FROM outbox_rows AS w
         WHERE $3 AND w.stream_id = ANY ($4)
-          AND num_nonnulls(w.processed_at, w.published_at, coalesce_group, nullif(w.stream_id, w.stream_id)) = 0
+          AND num_nonnulls(w.processed_at, w.published_at, w.coalesce_group, nullif(w.stream_id, w.stream_id)) = 0
         UNION ALL
-        SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, emission_position
-        FROM wh_outbox AS w
+        SELECT w.stream_id, w.message_id, w.created_at, w.is_event, w.instance_id, w.lease_expiry, w.emission_position
+        FROM outbox_rows AS w
         WHERE w.stream_id = ANY ($4)
-          AND w.processed_at IS NULL AND w.scheduled_for IS NOT NULL AND coalesce_group IS NOT NULL
+          AND w.processed_at IS NULL AND w.scheduled_for IS NOT NULL AND w.coalesce_group IS NOT NULL
     ) AS row
 ), line AS (
     -- For schemas with positions: each stream's waiting rows and dead letters in id order, with the number of waiting

@@ -6,7 +6,7 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::on_inbox;
+use super::super::filters::{on_inbox, on_outbox, on_perspective};
 use super::super::parts::{self, Part};
 use super::super::work_rows::RowKey;
 use super::rows::{self, surrounded};
@@ -282,9 +282,9 @@ impl Search<'_> {
     fn ask(&self, thorough: bool) -> Inline {
         let split = self.around.split_inbox;
         let sql = match self.table {
-            WorkTable::Outbox => sql!("service/streams/blocked_outbox.sql"),
+            WorkTable::Outbox => on_outbox!(sql!("service/streams/blocked_outbox.sql")),
             WorkTable::Inbox => on_inbox!(split, sql!("service/streams/blocked_inbox.sql")),
-            WorkTable::Perspective => sql!("service/streams/blocked_perspective.sql"),
+            WorkTable::Perspective => on_perspective!(sql!("service/streams/blocked_perspective.sql")),
         };
         let find = Inline::new(sql).int(i32::try_from(self.limit).unwrap_or(i32::MAX));
         let find = match self.after {
@@ -314,7 +314,8 @@ impl Search<'_> {
                 .flag(self.filter.stalled)
                 .ids(&self.around.instances_needing_no_operator())
                 .flag(self.filter.working)
-                .flag(self.around.any_instance_alive()),
+                .flag(self.around.any_instance_alive())
+                .flag(self.around.perspective_partitions),
         }
     }
 }
@@ -353,7 +354,7 @@ fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Plac
     let heads = places.into_iter().filter(|place| place.table == table.wh_name() && !place.stream.is_nil());
     let heads: Vec<Uuid> = heads.map(|place| place.head).collect();
     let sql = match table {
-        WorkTable::Outbox => sql!("service/streams/outbox_followers.sql"),
+        WorkTable::Outbox => on_outbox!(sql!("service/streams/outbox_followers.sql")),
         _ => sql!("service/streams/perspective_followers.sql"),
     };
     (!heads.is_empty()).then(|| Inline::new(sql).ids(&heads))

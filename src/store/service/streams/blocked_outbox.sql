@@ -1,4 +1,5 @@
 -- needs: wh_outbox
+-- shapes: service/shapes/outbox.sql
 -- Lists blocked or stalled outbox streams, longest waiting first, with totals and the first stream ids. The head is the
 -- earliest row scheduled for later (facts §4), or else the earliest that will never move by itself. A row without a
 -- stream blocks nothing and is listed on its own. Without $9, idx_outbox_scheduled_for covers the search.
@@ -9,17 +10,16 @@
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
 -- $7 inclusive  $8 streams  $9 also rows leased without an expiry, or late to be grouped, which no index finds
 -- $10 only stalled lanes  $11 rows that wait to be grouped block, too (facts §6.16)
-WITH waiting AS MATERIALIZED (
+, waiting AS MATERIALIZED (
     -- Keeps the head of each stream, and every row that is in no line.
     SELECT DISTINCT ON (row.stream_id, CASE WHEN NOT in_line THEN row.message_id END) row.*, in_line
-    FROM (SELECT NULL::text AS coalesce_group) AS absent
-    CROSS JOIN LATERAL (
-        SELECT w.stream_id, w.message_id, w.created_at, coalesce_group IS NOT NULL AS grouped,
+    FROM (
+        SELECT w.stream_id, w.message_id, w.created_at, w.coalesce_group IS NOT NULL AS grouped,
                $9 AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes' AS overdue,
                coalesce(w.scheduled_for > now(), false) AS later, coalesce(w.scheduled_for = 'infinity', false) AS parked
-        FROM wh_outbox AS w
+        FROM outbox_rows AS w
         WHERE (w.scheduled_for > now()
-               OR ($9 AND (w.instance_id IS NOT NULL AND w.lease_expiry IS NULL OR coalesce_group IS NOT NULL)))
+               OR ($9 AND (w.instance_id IS NOT NULL AND w.lease_expiry IS NULL OR w.coalesce_group IS NOT NULL)))
           AND w.processed_at IS NULL AND ($8::uuid[] IS NULL OR w.stream_id = ANY ($8))
     ) AS row
     CROSS JOIN LATERAL (SELECT row.stream_id IS NOT NULL AND (NOT row.grouped OR $11 AND row.later)) AS lane (in_line)

@@ -1,4 +1,5 @@
 -- needs: wh_perspective_events, wh_active_streams, wh_event_store, wh_perspective_cursors, wh_service_instances
+-- shapes: service/shapes/perspective.sql
 -- Lists blocked or stalled projections, longest waiting first, with totals and the first stream ids. The head of each
 -- stream and perspective is the earliest blocking item, or else the earliest that will never move by itself, or else
 -- the earliest waiting for its cursor (facts §4).
@@ -8,20 +9,19 @@
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
 -- $7 inclusive  $8 streams  $9 also what only a join finds: events, cursors and owners
 -- $10 only stalled lanes  $11 instances that are alive, or stopped and awaiting cleanup by the service
--- $12 include the items they are processing  $13 any instance is alive
-WITH item AS NOT MATERIALIZED (
+-- $12 include the items they are processing  $13 any instance is alive  $14 the schema has partitions for projections
+, item AS NOT MATERIALIZED (
     SELECT row.*, row.open AND row.placeless AND NOT EXISTS (
                SELECT FROM wh_active_streams AS a
                WHERE a.stream_id = row.stream_id AND a.assigned_instance_id IS NOT NULL
            ) AS no_partition
-    FROM (SELECT 0 AS partition_number) AS absent
-    CROSS JOIN LATERAL (
+    FROM (
         SELECT w.stream_id, w.perspective_name::text COLLATE "C" AS perspective_name, w.event_work_id, w.event_id,
                w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.processed_at IS NULL AS open,
-               partition_number IS NULL AS placeless,
+               $14 AND w.partition_number IS NULL AS placeless,
                coalesce(w.scheduled_for > now(), false) AS later,
                w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false) AS leased
-        FROM wh_perspective_events AS w
+        FROM perspective_rows AS w
         WHERE $8::uuid[] IS NULL OR w.stream_id = ANY ($8)
     ) AS row
 ), held AS NOT MATERIALIZED (

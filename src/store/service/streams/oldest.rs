@@ -3,7 +3,7 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::on_inbox;
+use super::super::filters::{on_inbox, on_outbox};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
@@ -20,7 +20,7 @@ pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<
     let mut found: Vec<Waiting> = Vec::new();
     for table in WorkTable::ALL.into_iter().filter(|table| tables.is_empty() || tables.contains(table)) {
         let sql = match table {
-            WorkTable::Outbox => sql!("service/streams/oldest_outbox.sql"),
+            WorkTable::Outbox => on_outbox!(sql!("service/streams/oldest_outbox.sql")),
             WorkTable::Inbox => {
                 on_inbox!(tx.capabilities().split_inbox(), sql!("service/streams/oldest_inbox.sql"))
             }

@@ -1,4 +1,5 @@
 -- needs: wh_outbox
+-- shapes: service/shapes/outbox.sql
 -- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
 -- scan and needs a time limit. Rows waiting to be grouped are never followers. They block if $4 is set, and otherwise
@@ -12,10 +13,9 @@ FROM (
            array_agg(row.message_id ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks) AS ids,
            array_agg(row.created_at ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks) AS times,
            array_agg(row.message_id) FILTER (WHERE NOT row.blocks) AS coalescing
-    FROM (SELECT NULL::text AS coalesce_group) AS absent
-    CROSS JOIN LATERAL (
-        SELECT e.message_id, e.created_at, coalesce_group IS NULL OR $4 AS blocks
-        FROM wh_outbox AS e
+    FROM (
+        SELECT e.message_id, e.created_at, e.coalesce_group IS NULL OR $4 AS blocks
+        FROM outbox_rows AS e
         WHERE e.stream_id = $1 AND e.scheduled_for > now() AND e.processed_at IS NULL
     ) AS row
 ) AS b
@@ -26,19 +26,18 @@ CROSS JOIN LATERAL (
            min(row.created_at) FILTER (WHERE row.behind) AS oldest_follower_at,
            count(*) FILTER (WHERE NOT row.behind AND NOT row.blocks) AS ahead,
            array_agg(row.message_id ORDER BY row.created_at, row.message_id) AS ids
-    FROM (SELECT NULL::text AS coalesce_group) AS absent
-    CROSS JOIN LATERAL (
+    FROM (
         SELECT o.message_id, o.created_at,
                coalesce(o.created_at > b.times[1], false) AS behind,
                coalesce(o.created_at > b.times[2], false) AS behind_second,
                coalesce(o.scheduled_for > now(), false) AS blocks,
                coalesce(o.scheduled_for <= now(), true) AND (o.instance_id IS NULL OR o.lease_expiry < now()) AS free
-        FROM wh_outbox AS o
+        FROM outbox_rows AS o
         WHERE o.stream_id = $1
           -- The first form matches the index. In a scan it would unpack every row up to its last columns, so the second
           -- form makes the planner test the stream first.
-          AND ($3 OR (o.processed_at IS NULL AND o.published_at IS NULL AND coalesce_group IS NULL))
-          AND (NOT $3 OR num_nonnulls(o.processed_at, o.published_at, coalesce_group) = 0)
+          AND ($3 OR (o.processed_at IS NULL AND o.published_at IS NULL AND o.coalesce_group IS NULL))
+          AND (NOT $3 OR num_nonnulls(o.processed_at, o.published_at, o.coalesce_group) = 0)
     ) AS row
 ) AS w
 WHERE b.blockers > 0 OR w.waiting > 0 OR b.coalescing IS NOT NULL

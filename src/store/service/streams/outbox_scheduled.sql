@@ -1,4 +1,5 @@
 -- needs: wh_outbox
+-- shapes: service/shapes/outbox.sql
 -- The outbox rows of a stream that wait for a later time: the ones that block (facts §4), and those that wait to be
 -- grouped, which block only where $3 says so (facts §6.16). idx_outbox_scheduled_for finds them in every era.
 -- $1 stream  $2 maximum ids of each kind  $3 rows that wait to be grouped block
@@ -10,10 +11,9 @@ SELECT
     coalesce((array_agg(row.message_id ORDER BY row.created_at, row.message_id) FILTER (WHERE row.blocks))[:$2], '{}')
         || coalesce((array_agg(row.message_id ORDER BY row.created_at, row.message_id) FILTER (WHERE NOT row.blocks))[:1], '{}')
         AS ids
-FROM (SELECT NULL::text AS coalesce_group) AS absent
-CROSS JOIN LATERAL (
-    SELECT w.message_id, w.created_at, coalesce_group IS NULL OR $3 AS blocks
-    FROM wh_outbox AS w
+FROM (
+    SELECT w.message_id, w.created_at, w.coalesce_group IS NULL OR $3 AS blocks
+    FROM outbox_rows AS w
     WHERE w.stream_id = $1 AND w.scheduled_for > now() AND w.processed_at IS NULL
 ) AS row
 HAVING count(*) > 0

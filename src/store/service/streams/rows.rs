@@ -6,7 +6,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::super::filters::on_inbox;
+use super::super::filters::{on_inbox, on_outbox, on_perspective, on_work_tables};
 use super::super::work_rows::RowKey;
 use super::super::{hindrances, parks};
 use crate::domain::diagnosis::{Cursor, EventState, Owner, ParkedBy, RowFacts};
@@ -60,10 +60,10 @@ pub async fn surrounded(
 pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTable>) -> [Inline; 5] {
     let split = tx.capabilities().split_inbox();
     let sql = match table {
-        Some(WorkTable::Outbox) => sql!("service/streams/rows_outbox.sql"),
+        Some(WorkTable::Outbox) => on_outbox!(sql!("service/streams/rows_outbox.sql")),
         Some(WorkTable::Inbox) => on_inbox!(split, sql!("service/streams/rows_inbox.sql")),
-        Some(WorkTable::Perspective) => sql!("service/streams/rows_perspective.sql"),
-        None => on_inbox!(
+        Some(WorkTable::Perspective) => on_perspective!(sql!("service/streams/rows_perspective.sql")),
+        None => on_work_tables!(
             split,
             "(",
             sql!("service/streams/rows_outbox.sql"),

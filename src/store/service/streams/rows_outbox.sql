@@ -1,7 +1,7 @@
 -- needs: wh_outbox, wh_active_streams
+-- shapes: service/shapes/outbox.sql
 -- Reads outbox rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
--- combined. Columns that some eras lack are unqualified, so they fall back to the nulls in "absent". Sessions come from
--- the function behind pg_stat_activity, because the view has joins that we do not need.
+-- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
 -- $1 ids
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        EXISTS (
@@ -12,15 +12,14 @@ SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_
        NULL::boolean AS stamped, false AS event_missing, NULL::uuid AS lock_instance_id,
        NULL::timestamptz AS lock_expiry, NULL::text AS lock_reason, NULL::boolean AS rewinding,
        NULL::timestamptz AS rewind_flagged_at
-FROM (SELECT NULL::text AS coalesce_group) AS absent
-CROSS JOIN LATERAL (
+FROM (
     SELECT
         'wh_outbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, w.destination::text,
         NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id,
         w.status, w.attempts, NULL::int AS failures, left(w.error, 4000) AS error, w.failure_reason,
         w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
-        coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, false AS state_missing, NULL::timestamptz AS claimed_at
-    FROM wh_outbox AS w
+        w.coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, false AS state_missing, NULL::timestamptz AS claimed_at
+    FROM outbox_rows AS w
     WHERE w.message_id = ANY ($1)
 ) AS row
 LEFT JOIN wh_active_streams AS a ON a.stream_id = row.stream_id

@@ -1,7 +1,7 @@
 -- needs: wh_perspective_events, wh_active_streams, wh_event_store, wh_perspective_cursors
+-- shapes: service/shapes/perspective.sql
 -- Reads projection rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
--- combined. Columns that some eras lack are unqualified, so they fall back to the nulls in "absent". Sessions come from
--- the function behind pg_stat_activity, because the view has joins that we do not need.
+-- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
 -- $1 ids
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        EXISTS (
@@ -12,17 +12,17 @@ SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_
        event.stamped, row.event_id IS NOT NULL AND event.stamped IS NULL AS event_missing,
        c.stream_lock_instance_id AS lock_instance_id, c.stream_lock_expiry AS lock_expiry,
        c.stream_lock_reason::text AS lock_reason, c.status & 32 = 32 AS rewinding, c.rewind_flagged_at
-FROM (SELECT NULL::int AS failures, NULL::int AS partition_number, 0::bigint AS commit_sequence) AS absent
+FROM (SELECT 0::bigint AS commit_sequence) AS absent
 CROSS JOIN LATERAL (
     SELECT
         'wh_perspective_events' AS source_table, w.event_work_id AS message_id, w.stream_id,
         NULL::text AS message_type, NULL::text AS destination, NULL::text AS handler_name,
         w.perspective_name::text, w.event_id,
-        w.status, w.attempts, failures, left(w.error, 4000) AS error, w.failure_reason,
-        w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, partition_number,
+        w.status, w.attempts, w.failures, left(w.error, 4000) AS error, w.failure_reason,
+        w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
         NULL::text AS coalesce_group, NULL::jsonb AS schedule,
         false AS state_missing, w.claimed_at
-    FROM wh_perspective_events AS w
+    FROM perspective_rows AS w
     WHERE w.event_work_id = ANY ($1)
 ) AS row
 LEFT JOIN wh_active_streams AS a ON a.stream_id = row.stream_id

@@ -6,7 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::super::dead_letters::{self, Ids};
-use super::super::filters::{self, FilterContext, on_dead_letters, on_events, on_inbox};
+use super::super::filters::{self, FilterContext, on_dead_letters, on_events, on_inbox, on_outbox};
 use super::super::judged::Admitted;
 use super::super::work_rows::RowKey;
 use super::rows::surrounded;
@@ -116,7 +116,7 @@ pub async fn timeline(
         parts::leave_out(tx, "outbox messages that are published, or wait to be grouped,");
     }
     let mut statements = vec![
-        bind(sql!("service/streams/timeline_outbox.sql")).bind(only_indexed),
+        bind(on_outbox!(sql!("service/streams/timeline_outbox.sql"))).bind(only_indexed),
         bind(inbox),
         bind(sql!("service/streams/timeline_perspective.sql")),
     ];

@@ -18,7 +18,7 @@ use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{ReadTx, Statement, statement};
-use crate::store::service::filters::on_inbox;
+use crate::store::service::filters::{on_inbox, on_outbox};
 
 #[derive(FromRow)]
 struct Locked {
@@ -96,7 +96,7 @@ pub(in crate::store) async fn check(
     replays: impl IntoIterator<Item = &Replayed>,
 ) -> Result<()> {
     let sql = match table {
-        WorkTable::Outbox => sql!("service/writes/replay/came_out_outbox.sql"),
+        WorkTable::Outbox => on_outbox!(sql!("service/writes/replay/came_out_outbox.sql")),
         WorkTable::Inbox => {
             on_inbox!(tx.capabilities().split_inbox(), sql!("service/writes/replay/came_out_inbox.sql"))
         }

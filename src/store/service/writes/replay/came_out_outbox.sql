@@ -1,10 +1,10 @@
 -- needs: wh_outbox, wh_dead_letters
+-- shapes: service/shapes/outbox.sql
 -- Returns one row for each replayed message that differs from the plan. Values that the dead letter lacks come from
 -- other sources.
 -- $1 dead letters  $2 the time that each message gets  $3 its position
 SELECT found.id, found.wrong
-FROM (SELECT NULL::bigint AS emission_position) AS absent
-CROSS JOIN LATERAL (
+FROM (
     SELECT d.dead_letter_id AS id, CASE
         WHEN w.message_id IS NULL THEN 'its message is not in the outbox'
         WHEN w.stream_id IS DISTINCT FROM nullif(d.stream_id, '00000000-0000-0000-0000-000000000000') THEN 'stream_id'
@@ -16,10 +16,10 @@ CROSS JOIN LATERAL (
         WHEN w.scheduled_for > now() THEN 'scheduled_for'
         WHEN w.attempts <> 0 THEN 'attempts'
         WHEN w.created_at <> item.placed_at THEN 'created_at'
-        WHEN item.position IS NOT NULL AND emission_position IS DISTINCT FROM item.position THEN 'emission_position'
+        WHEN item.position IS NOT NULL AND w.emission_position IS DISTINCT FROM item.position THEN 'emission_position'
     END AS wrong
     FROM unnest($1::uuid[], $2::timestamptz[], $3::bigint[]) AS item (dead_letter_id, placed_at, position)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
-    LEFT JOIN LATERAL (SELECT * FROM wh_outbox AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
+    LEFT JOIN LATERAL (SELECT * FROM outbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
 ) AS found
 WHERE found.wrong IS NOT NULL
