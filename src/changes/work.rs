@@ -23,6 +23,7 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
+use crate::store::record::images;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::dead_letters::{self, LetterMatches};
 use crate::store::service::notify::{self, Notified};
@@ -343,7 +344,7 @@ pub async fn reschedule(
         }
         let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, _)| *ordinal).collect();
         let ids: Vec<Uuid> = of_table.iter().map(|(_, row)| row.message_id).collect();
-        work_rows::record_before(tx, table, &ordinals, &ids).await?;
+        images::of_work_rows(tx, table, &ordinals, &ids).await?;
         let items: Vec<AssignedValues> = of_table
             .iter()
             .map(|(ordinal, row)| AssignedValues {

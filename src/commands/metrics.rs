@@ -21,10 +21,10 @@ use crate::domain::work_row::WorkState;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::fleet::{Answer, Fleet};
+use crate::store::record::activity::{self, OperationCount};
 use crate::store::record::findings::{self, LastCheck};
 use crate::store::service::dead_letter_counts::{self, CountBy};
 use crate::store::service::dead_letter_totals::unrecovered;
-use crate::store::service::vitals::{self, OperationCount};
 use crate::store::{ReadTx, Store};
 use crate::ui::{Console, Destination};
 use crate::view::{Exposition, Family, Format};
@@ -124,7 +124,7 @@ impl Metrics {
         if vitals.dead_letters.is_some() {
             types = vitals.ask(store, async |tx| self.types(tx).await).await;
         }
-        let operations = vitals.ask(store, async |tx| vitals::operations(tx).await).await.flatten();
+        let operations = vitals.ask(store, async |tx| activity::operations(tx).await).await.flatten();
         let checks = vitals.ask(store, async |tx| findings::last_checks(tx).await).await.unwrap_or_default();
         ServiceMetrics { vitals, types, operations, checks }
     }

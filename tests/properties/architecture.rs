@@ -208,7 +208,7 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
 
 /// The statements that lock, write or compare whole rows, and so name the two tables of a split inbox themselves.
 const ON_BOTH_INBOX_TABLES: [&str; 5] = [
-    "service/rows/record_inbox.sql",
+    "record/images/inbox.sql",
     "service/writes/compared/inbox_split.sql",
     "service/writes/replay/came_out_linked_inbox.sql",
     "service/writes/rows/lock_inbox.sql",
@@ -228,6 +228,21 @@ fn only_the_shapes_know_how_the_work_tables_differ() {
         }
     }
     assert_eq!(naming, ON_BOTH_INBOX_TABLES);
+}
+
+/// A statement of `service/` may join our record, because rows and their images never leave the database. Only the
+/// reservation writes to it, in the statement that reads what it reserves.
+#[test]
+fn our_record_is_written_from_its_own_room() {
+    let writes_record = |text: &str| {
+        ["INSERT INTO", "UPDATE", "DELETE FROM"]
+            .iter()
+            .any(|verb| text.contains(&format!("{verb} whizbang_operator.")))
+    };
+    let outside =
+        statements().into_iter().filter(|(name, text)| !name.starts_with("record/") && writes_record(text));
+    let outside: Vec<String> = outside.map(|(name, _)| name).collect();
+    assert_eq!(outside, ["service/writes/bulk/reserve.sql", "service/writes/bulk/unreserve.sql"]);
 }
 
 /// Each `.sql` file of the store with its text, in the order of their names.

@@ -21,6 +21,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::flags::recorded::overrides;
 use crate::store::record::bulk::Members;
+use crate::store::record::images;
 use crate::store::service::dead_letters::{self, LetterMatches, ResolvedLetter, UnreadableLetter};
 use crate::store::service::other_ids;
 use crate::store::service::writes::dispositions::{self, Decision, Entry, LetterState};
@@ -334,7 +335,7 @@ pub async fn record_before<F>(tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<F>
     let rows: Vec<(i32, Uuid, String)> = targets
         .filter_map(|(ordinal, target)| Some((ordinal, target.dead_letter_id?, target.source_table.clone())))
         .collect();
-    dead_letters::record_before(tx, &rows).await
+    images::of_dead_letters(tx, &rows).await
 }
 
 /// Verifies that only the intended columns of the dead letters changed.

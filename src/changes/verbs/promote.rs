@@ -21,9 +21,9 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::names::quoted;
+use crate::store::record::images;
 use crate::store::service::dead_letters::{self, ResolvedLetter};
 use crate::store::service::notify::{self, Notified};
-use crate::store::service::work_rows;
 use crate::store::service::writes::dispositions::{self, Decision, LetterState};
 use crate::store::service::writes::linked;
 use crate::store::service::writes::promotion::{self, Move};
@@ -140,7 +140,7 @@ impl Promoting {
             dead_letter_ids: rows.iter().map(|_| Uuid::now_v7()).collect(),
             failure_reasons: rows.iter().map(|(_, row)| self.reason(row).as_i32()).collect(),
         };
-        work_rows::record_before(tx, table, &ordinals, &change.ids).await?;
+        images::of_work_rows(tx, table, &ordinals, &change.ids).await?;
         let others = linked::look(tx, &change.ids).await?;
         moved.others.extend(others.into_iter().filter_map(|other| Some((message_of(&other)?, other))));
         let refused = promotion::move_rows(tx, table, &change, self.generation()).await?;

@@ -15,9 +15,10 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
+use crate::store::record::images;
+use crate::store::service::notify;
 use crate::store::service::writes::compared::{self, AssignedValues};
 use crate::store::service::writes::schedules;
-use crate::store::service::{notify, work_rows};
 use crate::store::{AuditedTx, ReadTx};
 
 /// Rebuilds the verb from a recorded plan.
@@ -141,7 +142,7 @@ impl Verb for Releasing {
             let ordinals: Vec<i32> = of_table.iter().map(|(ordinal, ..)| *ordinal).collect();
             let ids: Vec<Uuid> = of_table.iter().map(|(_, row, _)| row.message_id).collect();
             let streams: Vec<Option<Uuid>> = of_table.iter().map(|(_, row, _)| row.stream_id).collect();
-            work_rows::record_before(tx, table, &ordinals, &ids).await?;
+            images::of_work_rows(tx, table, &ordinals, &ids).await?;
             let item = |&(ordinal, row, _): &(i32, &WorkRow, Uuid)| AssignedValues {
                 ordinal,
                 message_id: row.message_id,

@@ -12,9 +12,10 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkState;
 use crate::error::{Error, Result};
 use crate::store::Store;
+use crate::store::record::activity::{self, OpenOperation};
 use crate::store::service::overview::WorkCounts;
 use crate::store::service::streams::Blocked;
-use crate::store::service::vitals::{self, Counter, OpenOperation};
+use crate::store::service::vitals::{self, Counter};
 use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
 /// How many blocked streams and operations are shown.
@@ -44,7 +45,7 @@ impl Sample {
         let mut vitals = service.ok_or_else(|| Error::bug("no service was looked at"))?;
         let counters = vitals.ask(store, async |tx| vitals::counters(tx).await).await.unwrap_or_default();
         let operations =
-            vitals.ask(store, async |tx| vitals::open_operations(tx, WORST).await).await.flatten();
+            vitals.ask(store, async |tx| activity::open_operations(tx, WORST).await).await.flatten();
         Ok(Self { vitals, counters, since: None, previous_counters: Vec::new(), operations })
     }
 

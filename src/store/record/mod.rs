@@ -1,5 +1,6 @@
 //! Our own schema `whizbang_operator`: operations, items, audit, looks, approvals, findings, repairs, retention, migrations.
 
+pub mod activity;
 pub mod approvals;
 pub mod audit;
 pub(super) mod audited;
@@ -7,6 +8,7 @@ pub mod bulk;
 pub mod checks;
 pub mod closed_sagas;
 pub mod findings;
+pub mod images;
 mod looks;
 pub mod migrate;
 pub mod operations;

@@ -214,16 +214,6 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BT
     rows::lock(tx, "lock the dead letters", "wh_dead_letters", ids, wait).await
 }
 
-/// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a source table name.
-pub async fn record_before(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
-    let record = statement(sql!("service/dead_letters/record.sql"))
-        .bind(tx.operation_id())
-        .bind(items.iter().map(|(ordinal, ..)| *ordinal).collect::<Vec<_>>())
-        .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
-        .bind(items.iter().map(|(.., table)| table.clone()).collect::<Vec<_>>());
-    tx.execute("record the dead letters as they were", record).await.map(drop)
-}
-
 impl FromRow<'_, PgRow> for ResolvedLetter {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         let schedule: Option<Value> = row.try_get("schedule")?;

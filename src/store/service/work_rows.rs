@@ -7,7 +7,6 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::columns::TableSql;
 use super::filters::on_work_tables;
 use super::writes::rows;
 use crate::domain::failure_reason::FailureReason;
@@ -61,20 +60,6 @@ pub async fn lock(
     wait: bool,
 ) -> Result<BTreeSet<Uuid>> {
     rows::lock(tx, "lock the rows", table.wh_name(), ids, wait).await
-}
-
-/// Records the complete rows as the before-images of items `ordinals`.
-pub async fn record_before(
-    tx: &mut AuditedTx<'_>,
-    table: WorkTable,
-    ordinals: &[i32],
-    ids: &[Uuid],
-) -> Result<()> {
-    let halves = table == WorkTable::Inbox && tx.capabilities().split_inbox();
-    let sql = if halves { sql!("service/rows/record_inbox.sql") } else { sql!("service/rows/record.sql") };
-    let sql = TableSql::on(sql, table.wh_name());
-    let record = sql.statement().bind(tx.operation_id()).bind(ordinals.to_vec()).bind(ids.to_vec());
-    tx.execute("record the rows as they were", record.bind(table.name())).await.map(drop)
 }
 
 /// Decodes the `source_table` column.

@@ -15,10 +15,11 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
 use crate::domain::tables::table_name;
 use crate::error::{Error, Result};
+use crate::store::record::images;
+use crate::store::service::notify;
 use crate::store::service::writes::dispositions::{self, Decision, Entry};
 use crate::store::service::writes::edits::{self, EditOutcome};
 use crate::store::service::writes::{compared, replay};
-use crate::store::service::{dead_letters, notify};
 use crate::store::{AuditedTx, ReadTx};
 
 pub struct Editing {
@@ -98,7 +99,7 @@ impl Editing {
         let choice = &known.facts.choice;
         let letter = &choice.chosen.letter;
         let image = (ordinal, letter.dead_letter_id, table_name(&letter.source_table));
-        dead_letters::record_before(tx, &[image]).await?;
+        images::of_dead_letters(tx, &[image]).await?;
         match edits::send(tx, table, &replayed(known), &self.edit, self.options.restore_priority).await? {
             EditOutcome::Done => {}
             EditOutcome::Moved => return Ok(moved(item)),

@@ -13,6 +13,7 @@ use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::record;
+use crate::store::record::images;
 use crate::store::service::notify::{self, Notified};
 use crate::store::service::writes::undo::{self, Promoted};
 use crate::store::service::{dead_letters, work_rows};
@@ -106,7 +107,7 @@ impl Undoing {
         if !rows.is_empty() {
             let ordinals: Vec<i32> = rows.iter().map(|(ordinal, _)| *ordinal).collect();
             let ids: Vec<Uuid> = rows.iter().map(|(_, item)| item.done.row_id).collect();
-            work_rows::record_before(tx, table, &ordinals, &ids).await?;
+            images::of_work_rows(tx, table, &ordinals, &ids).await?;
         }
         if letters.is_empty() {
             return Ok(());
@@ -117,7 +118,7 @@ impl Undoing {
                 Some((*ordinal, item.done.dead_letter_id?, item.done.source_table.clone()))
             })
             .collect();
-        dead_letters::record_before(tx, &letters).await
+        images::of_dead_letters(tx, &letters).await
     }
 
     fn outcome(&self, item: &Planned<Item>, changes: &UndoResults) -> Outcome {

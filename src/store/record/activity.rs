@@ -1,0 +1,57 @@
+//! Our operations on a service, as the live view and the metrics show them.
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::domain::tools::instant::Instant;
+use crate::error::Result;
+use crate::store::postgres::read::{ReadTx, statement};
+
+/// Operations with the same action and state, and the totals of their items.
+#[derive(Clone, Debug, FromRow)]
+pub struct OperationCount {
+    pub action: String,
+    /// `planned`, `running`, `settled`, `refused`, `failed` or `cancelled`.
+    pub state: String,
+    pub operations: i64,
+    pub done: i64,
+    pub skipped: i64,
+    pub failed: i64,
+}
+
+/// Counts the operations on the service. Returns `None` if our record is not readable.
+pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount>>> {
+    if !tx.capabilities().operations_readable {
+        return Ok(None);
+    }
+    let service = tx.capabilities().service.clone();
+    let count = statement(sql!("record/activity/counts.sql")).bind(service);
+    tx.rows("count the operations", count).await.map(Some)
+}
+
+/// An operation that is planned or under way.
+#[derive(Clone, Debug, FromRow)]
+pub struct OpenOperation {
+    pub operation_id: Uuid,
+    pub action: String,
+    /// `planned` or `running`.
+    pub state: String,
+    pub actor: String,
+    pub started_at: Instant,
+    /// The number of items. The following fields break it down.
+    pub matched: i64,
+    pub done: i64,
+    pub skipped: i64,
+    pub failed: i64,
+    pub pending: i64,
+}
+
+/// Lists planned and running operations, latest first. Returns `None` if our record is not readable.
+pub async fn open_operations(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<OpenOperation>>> {
+    if !tx.capabilities().operations_readable {
+        return Ok(None);
+    }
+    let service = tx.capabilities().service.clone();
+    let list = statement(sql!("record/activity/open.sql")).bind(service).bind(limit);
+    tx.rows("look at the operations", list).await.map(Some)
+}
