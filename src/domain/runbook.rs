@@ -46,8 +46,8 @@ pub struct Step {
 pub struct StepAccess {
     /// Whether it makes a change, which the runbook's record then covers.
     pub changes: bool,
-    /// Whether it writes unless it is given `--dry-run`.
-    pub lacks_dry_run: bool,
+    /// The flag that it still needs in order to write nothing.
+    pub dry_run_flag: Option<&'static str>,
     /// Whether it asks for approval unless it is given `--yes`.
     pub lacks_yes: bool,
 }

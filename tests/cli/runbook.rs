@@ -129,7 +129,7 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
     let letter = db.insert(DeadLetter::outbox().reason(8)).await;
     let before = db.checksum_wh_tables().await;
     let books = [
-        r#"["-q", "replay", "--all", "--allow-lossy", "--yes"]"#,
+        r#"["-q", "replay", "--all", "--allow-lossy", "--allow-out-of-order", "--yes"]"#,
         r#"["dlq", "--wide", "hold", "--all", "--yes"]"#,
         &format!(r#"["dlq", "note", "--yes", "{letter}", "--", "--dry-run"]"#),
         r#"["check", "--ack", "dead-letters", "--until", "+2h"]"#,
@@ -139,6 +139,14 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
     for book in &books {
         book.run(&db, &["--dry-run"]).expect_status(0);
         assert_eq!((db.checksum_wh_tables().await, db.scalar::<i64>(recorded).await), (before.clone(), 0));
+    }
+    let check = Book::new("[[step]]\nname = 'only'\nrun = ['invariant', 'check']");
+    for (flags, is_recorded) in [(&["--dry-run"][..], false), (&[], true)] {
+        check.run(&db, flags).expect_status(0);
+        assert_eq!(
+            db.scalar::<bool>("SELECT EXISTS (SELECT FROM whizbang_operator.invariant_checks)").await,
+            is_recorded
+        );
     }
     // Each of them does write in a real run.
     for book in books.iter().rev() {

@@ -290,14 +290,14 @@ fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result
         return Err("chooses a format: a runbook reads JSON, or with `output = \"text\"` what the command prints by itself".to_owned());
     }
     let (path, arguments) = innermost_command(&matches);
-    let is_set = |flag| matches!(arguments.try_get_one::<bool>(flag), Ok(Some(true)));
+    let flag = |id| arguments.try_get_one::<bool>(id).ok().flatten().copied();
     let changes = is_change(&path);
     let acknowledges = arguments.try_contains_id("ack").unwrap_or(false);
-    Ok(StepAccess {
-        changes,
-        lacks_dry_run: (changes || acknowledges) && !is_set("dry_run"),
-        lacks_yes: changes && !is_set("yes"),
-    })
+    let dry_run_flag = match changes || acknowledges {
+        true => (flag("dry_run") != Some(true)).then_some("--dry-run"),
+        false => (flag("no_record") == Some(false)).then_some("--no-record"),
+    };
+    Ok(StepAccess { changes, dry_run_flag, lacks_yes: changes && flag("yes") != Some(true) })
 }
 
 #[cfg(test)]

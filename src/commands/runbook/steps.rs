@@ -129,7 +129,7 @@ impl Steps<'_> {
         }
         context.console.note(&format!("step {number}/{}: {}", self.book.steps.len(), step.name));
         let mut extra_flags = Vec::new();
-        extra_flags.extend((self.dry_run && step.access.lacks_dry_run).then_some("--dry-run"));
+        extra_flags.extend(step.access.dry_run_flag.filter(|_| self.dry_run));
         extra_flags.extend((self.yes && step.access.lacks_yes).then_some("--yes"));
         let begun = Instant::now();
         let dry_step = self.dry_run.then(|| without_fail_if_new(step));
