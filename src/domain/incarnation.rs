@@ -86,12 +86,12 @@ pub fn scan_note(rules: RecoveryRules) -> String {
         true => "; when most of them fail again three times in a row, it rests for 1h",
         false => "",
     };
-    let loses = match rules.follows_message {
-        true => "its place in the stream",
-        false => "scope, priority and its place in the stream",
+    let (loses, except) = match rules.follows_message {
+        true => ("its place in the stream", ", except in the inbox"),
+        false => ("scope, priority and its place in the stream", ""),
     };
     format!(
         "the service looks every {every} for dead letters that are due, and puts them back: {most}{rests}. A message loses {loses} \
-         that way, which `replay` keeps"
+         that way, which `replay` keeps{except}"
     )
 }

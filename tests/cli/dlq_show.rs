@@ -210,6 +210,7 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
     let table = run(&db, &["dlq", "due"]).expect_status(0);
     let most = if db.era() >= Era::D { "50 at first" } else { "200 at the most" };
     assert!(table.stderr.contains("every 10m") && table.stderr.contains(most), "{}", table.stderr);
+    assert_eq!(table.stderr.contains("except in the inbox"), db.era() >= Era::E, "{}", table.stderr);
     assert!(table.stdout.contains("in 2h") || table.stdout.contains("in 1h 59m"), "{}", table.stdout);
 }
 
