@@ -127,6 +127,14 @@ mod tests {
     }
 
     #[test]
+    fn the_names_are_those_of_the_documented_facts() {
+        let facts = include_str!("../../docs/facts.md").to_lowercase();
+        for (number, name) in NAMES.entries {
+            assert!(facts.contains(&format!(" {number} {}", name.replace('-', ""))), "{number} {name}");
+        }
+    }
+
+    #[test]
     fn an_unknown_word_lists_the_allowed_ones() {
         let error = "poison".parse::<FailureReason>().unwrap_err().to_string();
         assert!(error.starts_with("not a failure reason; allowed: none, transport-not-ready, "), "{error}");

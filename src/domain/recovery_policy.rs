@@ -162,6 +162,16 @@ impl Serialize for PolicyStep {
 mod tests {
     use super::*;
 
+    #[test]
+    fn each_scan_takes_more_dead_letters_up_to_the_largest() {
+        // Scans take 50, 250, 450, .. 1850, and 2000 from the eleventh on.
+        for (count, minutes) in
+            [(1, 10), (50, 10), (51, 20), (300, 20), (301, 30), (9_500, 100), (13_501, 130)]
+        {
+            assert_eq!(longest_wait(count).as_secs() / 60, minutes, "{count}");
+        }
+    }
+
     fn numbers(reason: i32) -> (i32, u64, EndState) {
         let policy = policy(FailureReason::from_i32(reason));
         (policy.max_attempts, policy.cooldown.as_secs() / 60, policy.end)

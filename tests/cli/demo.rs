@@ -21,9 +21,12 @@ impl Demo {
         Self(tempfile::tempdir().unwrap())
     }
 
+    fn command(&self, args: &[&str]) -> Whizbang {
+        Whizbang::without_database().env("WHIZBANG_DEMO_DIR", self.0.path()).args(args.iter().copied())
+    }
+
     pub fn run(&self, args: &[&str]) -> Output {
-        let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", self.0.path());
-        program.args(args.iter().copied()).run()
+        self.command(args).run()
     }
 
     fn state(&self) -> String {
@@ -425,6 +428,26 @@ fn the_newest_dead_letters_of_the_outbox_replay_without_a_flag() {
     let mut replay = vec!["--profile", "demo", "replay", "--reason", "the broker is back", "--yes"];
     replay.extend(newest.lines());
     demo.run(&replay).expect_status(0);
+}
+
+#[test]
+fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let replay = "--profile demo replay --failure-reason transport-exception --newer-than 1h --canary 2 --reason back --yes";
+    let mut replay = demo.command(&replay.split(' ').collect::<Vec<_>>()).spawn();
+    let mut retried = 0;
+    let mut work = |limit: &[&str]| {
+        let done = demo.run(&[&["demo", "work", "-o", "json"], limit].concat()).expect_status(0).json();
+        retried += done["data"][0]["retried"].as_i64().unwrap();
+    };
+    while replay.is_running() {
+        work(&["--for", "1s"]);
+    }
+    work(&[]);
+    let replayed = replay.wait();
+    assert!(replayed.stderr.contains("0 of 2 messages failed again; the others follow"), "{replayed:?}");
+    assert!(retried > 0);
 }
 
 #[tokio::test]

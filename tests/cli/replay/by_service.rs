@@ -136,7 +136,8 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
                 "{item}"
             );
             assert_eq!((&summary["pending"], &summary["done"]), (&json!(1), &json!(0)));
-            assert!(item["warnings"].to_string().contains("within 10m"), "{item}");
+            let warnings = item["warnings"].to_string();
+            assert!(warnings.contains("within 10m") && warnings.contains("behind what waits"), "{item}");
             summary["operation_id"].as_str().unwrap().to_owned()
         };
         change(&db, &["undo", &hand_over()]).expect_status(0);

@@ -94,6 +94,19 @@ async fn partitions_without_a_live_owner_are_named() {
         (&explained["cause"], &explained["stalled"]),
         (&json!("partition-without-owner"), &json!(true))
     );
+    let hand_over = |deadline: &str| {
+        format!(
+        "UPDATE orders_svc.wh_partition_ownership SET owner_instance_id = '{live}', next_owner_instance_id = gen_random_uuid(),
+             handover_deadline = now() + interval '{deadline}' WHERE partition_number = 0"
+    )
+    };
+    for (deadline, is_overdue) in [("1h", false), ("-1h", true)] {
+        db.execute(&hand_over(deadline)).await;
+        assert_eq!(lane(&db, stream, WorkTable::Outbox)["cause"] == "partition-handover-overdue", is_overdue);
+        assert_eq!(told(&db, message, "should have handed"), [is_overdue, is_overdue, false, is_overdue]);
+        assert_eq!(told(&db, message, "take over its partition")[2], is_overdue, "message show");
+    }
+    db.execute("UPDATE orders_svc.wh_partition_ownership SET owner_instance_id = NULL, next_owner_instance_id = NULL").await;
     // Without the setting the map decides nothing.
     db.execute("DELETE FROM orders_svc.wh_settings WHERE setting_key = 'partition_ownership_mode'").await;
     assert_eq!(told(&db, message, "partition 0"), [false; 4]);
