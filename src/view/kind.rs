@@ -95,7 +95,6 @@ pub struct InService<T> {
 }
 
 impl<T> InService<T> {
-    /// The column `service`.
     pub const SERVICE: Field<Self> = Column::service().shows(|row| row.service.as_str().into());
 
     pub fn new(service: impl Into<String>, row: T) -> Self {

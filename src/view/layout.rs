@@ -8,7 +8,6 @@ use super::kind::{Kind, Outline, Shape};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 
-/// Output format.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
     /// A table for people.

@@ -27,7 +27,6 @@ const POLL: Duration = Duration::from_millis(20);
 
 /// Starts steps with the flags and environment that they share.
 pub struct Launcher {
-    /// This program.
     program: PathBuf,
     /// Output flags, such as `--quiet`.
     flags: Vec<&'static str>,

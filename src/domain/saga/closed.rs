@@ -7,7 +7,6 @@ use crate::domain::change::Objection;
 /// The flag for messages of sagas that are closed, or may be.
 pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
 
-/// The saga of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageSaga {
     /// The kind of saga.

@@ -105,7 +105,6 @@ pub async fn list(
     tx.rows("list the operations", list).await
 }
 
-/// An item of an operation.
 #[derive(Clone, Debug)]
 pub struct Item {
     /// The id as it was given.

@@ -119,7 +119,6 @@ pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<St
     Ok(examined)
 }
 
-/// Adds the requested row to its lane.
 fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
     let lane = Lane { table: row.row.table, perspective: row.row.perspective_name.clone() };
     if let Some(facts) = lanes.iter_mut().find(|facts| facts.lane == lane && row.row.processed_at.is_none()) {
