@@ -18,7 +18,7 @@ use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::store::ReadTx;
 use crate::store::service::bodies::StoredBody;
 use crate::store::service::messages::{self, FoundBody};
-use crate::store::service::streams;
+use crate::store::service::{hindrances, streams};
 use crate::view::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary};
 
 /// The most messages shown for one operation.
@@ -143,15 +143,16 @@ pub(super) async fn find(
 /// What keeps the message waiting although its own rows do not show it.
 async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Result<Vec<String>> {
     let waiting: Vec<&WorkRow> = trace.work.iter().filter(|row| row.processed_at.is_none()).collect();
-    if waiting.is_empty() {
+    let in_inbox = waiting.iter().any(|row| row.table == WorkTable::Inbox);
+    let grouped = waiting.iter().any(|row| row.coalesce_group.is_some());
+    if waiting.is_empty() || !(in_inbox || grouped || hindrances::are_possible(tx).await?) {
         return Ok(Vec::new());
     }
     let around = streams::circumstances(tx).await?;
     let mut notes = Vec::new();
-    if waiting.iter().any(|row| row.table == WorkTable::Inbox) {
+    if in_inbox {
         notes.extend(around.starved(Some(service)));
     }
-    let grouped = waiting.iter().any(|row| row.coalesce_group.is_some());
     if grouped || around.unstamped.first.is_some() || !around.partitions.is_empty() {
         let ids: Vec<Uuid> = waiting.iter().map(|row| row.message_id).collect();
         let rows = streams::surrounded(tx, &ids, None).await?;

@@ -30,6 +30,15 @@ fn maps(tx: &ReadTx<'_>) -> bool {
     has.reads("wh_partition_ownership") && has.table("wh_settings") && has.split_inbox()
 }
 
+/// Whether any message of the service waits for its commit sequence, or the schema has a map of partition owners.
+pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
+    if maps(tx) || !stamps(tx) {
+        return Ok(maps(tx));
+    }
+    let [unstamped] = tx.batch(DOING, [unstamped(tx)]).await?;
+    Ok(read::<HeldBack>(DOING, &unstamped)?.iter().any(|held| held.first.is_some()))
+}
+
 /// Asks for the outbox messages of the service that wait until their events are stamped: a [`HeldBack`].
 pub(super) fn unstamped(tx: &ReadTx<'_>) -> Inline {
     Inline::new(if stamps(tx) { sql!("service/streams/unstamped.sql") } else { "" })

@@ -17,7 +17,7 @@ pub mod due;
 pub(super) mod filters;
 pub mod find;
 pub mod followers;
-mod hindrances;
+pub mod hindrances;
 pub mod incarnations;
 pub mod incident;
 pub mod instances;
