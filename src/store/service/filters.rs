@@ -90,6 +90,13 @@ macro_rules! on_work_rows {
     ($capabilities:expr, $file:literal) => {
         on_work_rows!($capabilities, "", $file, "")
     };
+    // If `$tried` says that the filter requires tries, no row without state can pass. Its branch is then not even parsed.
+    ($capabilities:expr, $file:literal, tried: $tried:expr) => {
+        match $tried && $capabilities.split_inbox() && $capabilities.event_bodies() {
+            true => on_work_rows!(@ "", $file, ["stateful_inbox"], "events_apart", ""),
+            false => on_work_rows!($capabilities, $file),
+        }
+    };
     // `$around` ends by opening a subquery, which holds the rows of all three tables.
     ($capabilities:expr, around $around:literal, $file:literal) => {
         on_work_rows!($capabilities, sql!($around), $file, ") AS c")

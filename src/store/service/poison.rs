@@ -64,7 +64,8 @@ pub async fn list(
 ) -> Result<Vec<Candidate>> {
     let by_attempts = candidates.order == CandidateOrder::Attempts;
     let sql = if by_attempts {
-        on_work_rows!(tx.capabilities(), "service/poison/list.sql")
+        let tried = candidates.filter.messages.attempts.least > Some(0);
+        on_work_rows!(tx.capabilities(), "service/poison/list.sql", tried: tried)
     } else {
         on_work_rows!(tx.capabilities(), "service/poison/list_by_time.sql")
     };
