@@ -47,6 +47,12 @@ pub mod testing {
     pub use crate::store::{AuditedTx, Limits, ReadTx, Request, Store};
     pub use crate::view::{Column, Outline, fields_markdown};
 
+    /// Fits a statement to a schema, as a transaction does.
+    pub mod shapes {
+        pub use crate::store::service::capabilities::Capabilities;
+        pub use crate::store::service::shapes::fit;
+    }
+
     /// The scripts for shells.
     pub mod completions {
         pub use crate::commands::completions::{FILES, script};

@@ -7,24 +7,31 @@
 //! # Writing a statement
 //!
 //! Each statement is a file, `<room>/<subject>/<query>.sql`, in the room that sends it. Its text is fixed: user input is always a parameter. It is written
-//! for the newest schema of the service, and `service/shapes/` makes older schemas look like the newest.
+//! for the newest schema of the service, and `service/shapes.rs` makes older schemas look like the newest.
 //!
 //! A test prepares every statement on every schema that has what the statement needs. It reads that from the first lines of the file:
 //!
 //! | line | meaning |
 //! |---|---|
 //! | `-- needs: wh_inbox_state, wh_outbox.flags` | tables and columns without which the statement cannot run |
-//! | `-- lacks: ..` | the file is used only for schemas without these |
 //! | `-- with: FILE` | follows that file, which begins with `WITH`; this one then begins with a comma |
-//! | `-- also with: FILE` | the same, but it is also sent alone |
-//! | `-- shapes: FILE, ..` | reads `outbox_rows` or `perspective_rows`; it begins with a comma instead of `WITH` |
 //! | `-- around: FILE` | is embedded in that file |
 //! | `-- then: FILE` | that file follows, such as `service/writes/rows/give.sql`, which changes the rows that this one has found |
 //! | `-- where more is asked:` .. `-- end` | the lines in between are left out for a first page without filters |
 //!
-//! Only `service/shapes/` knows how the work tables differ between schemas. Read `outbox_rows`, `inbox_rows` (or `inbox_states`) and
-//! `perspective_rows`. A statement names a work table itself where it locks, writes or compares whole rows, or needs only columns that
-//! every schema has: the shape would be the table itself then, and would only cost time to parse.
+//! Only `service/shapes.rs` knows how the work tables differ between schemas. Read its shapes, each with an alias:
+//!
+//! | shape | rows |
+//! |---|---|
+//! | `outbox_rows`, `perspective_rows` | those of the table; `tries` is the count that decides a projection item's death |
+//! | `inbox_rows` | messages with their work state, and `state_missing`; `inbox_states` has only the state |
+//! | `stateful_inbox`, `stateless_inbox` | the two kinds of `inbox_rows` in a split inbox, where plans need them apart |
+//! | `work` | the state of all three tables |
+//! | `events` | stored events with their bodies; `event_rows` does not look for the bodies |
+//! | `any_dead_letters` | the dead letters, or no rows if the service keeps none |
+//!
+//! A shape has only the columns that the statement names. So a statement names a work table itself, or gets its name as `{table}`, if it
+//! takes the image of whole rows, and also if it locks or writes one. A test lists those that name one.
 //!
 //! In other tables, a column that some schemas lack is named without its table, inside of
 //! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column, the name resolves to the

@@ -206,28 +206,27 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
     assert_eq!(changed_tables("SELECT FROM wh_inbox AS d FOR UPDATE OF d"), Vec::<&str>::new());
 }
 
-/// The statements that lock, write or compare whole rows, and so name the two tables of a split inbox themselves.
-const ON_BOTH_INBOX_TABLES: [&str; 5] = [
+/// The statements that lock or write rows of a work table, or take the image of whole rows.
+const ON_THE_REAL_WORK_TABLES: [&str; 7] = [
     "record/images/inbox.sql",
     "service/writes/compared/inbox_split.sql",
-    "service/writes/replay/came_out_linked_inbox.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/rows/put_in_inbox.sql",
+    "service/writes/trial/look.sql",
+    "service/writes/trial/row.sql",
+    "service/writes/work_rows/states.sql",
 ];
 
 #[test]
-fn only_the_shapes_know_how_the_work_tables_differ() {
-    let mut naming = Vec::new();
-    for (name, text) in statements().into_iter().filter(|(name, _)| !name.starts_with("service/shapes/")) {
-        if tables_of(&text).contains("wh_inbox_state") {
-            naming.push(name.clone());
-        }
-        for shim in text.lines().filter(|line| line.contains(") AS absent")) {
-            let columns = ["coalesce_group", "emission_position", "failures", "partition_number"];
-            assert!(!columns.iter().any(|column| shim.contains(column)), "{name} should read a shape");
-        }
-    }
-    assert_eq!(naming, ON_BOTH_INBOX_TABLES);
+fn work_tables_are_read_only_through_their_shapes() {
+    let work_tables = ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events"];
+    let naming: Vec<String> = statements()
+        .into_iter()
+        .filter(|(_, text)| tables_of(text).iter().any(|table| work_tables.contains(&table.as_str())))
+        .map(|(name, _)| name)
+        .filter(|name| !name.starts_with("service/shapes/"))
+        .collect();
+    assert_eq!(naming, ON_THE_REAL_WORK_TABLES);
 }
 
 /// A statement of `service/` may join our record, because rows and their images never leave the database. Only the
@@ -321,8 +320,8 @@ fn sql_is_kept_in_sql_files() {
     ];
     for source in sources() {
         let tests = source.code.find("#[cfg(test)]").unwrap_or(source.code.len());
-        // These fragments only join SQL files into one statement, so they do not count.
-        let code = &source.code[..tests].replace("\"WITH known AS (\"", "").replace("\"WITH \"", "");
+        // This fragment only joins SQL files into one statement, so it does not count.
+        let code = &source.code[..tests].replace("\"WITH known AS (\"", "");
         if source.module() == "demo" || printed.iter().any(|name| source.name.starts_with(name)) {
             continue;
         }
@@ -341,20 +340,9 @@ fn every_sql_file_is_used_and_says_what_it_needs() {
     let sql = root().join("store");
     let texts: Vec<String> =
         files(&sql, "sql").iter().map(|path| fs::read_to_string(path).unwrap()).collect();
-    // A macro includes the files that a `-- with:` line names, so their names need not be in the code.
-    let followed: Vec<&str> = texts
-        .iter()
-        .filter_map(|text| text.lines().find_map(|line| line.strip_prefix("-- with: ")))
-        .collect();
-    let is_followed =
-        |name: &str| followed.iter().any(|with| name.starts_with(with.trim_end_matches("*.sql")));
     for (path, text) in files(&sql, "sql").iter().zip(&texts) {
         let name = path.strip_prefix(&sql).unwrap().to_str().unwrap();
-        let is_named = code.contains(&format!("\"{name}\""));
-        // Where the code chooses among files of `shapes/`, it names them without folder and extension.
-        let shape = name.strip_prefix("service/shapes/").and_then(|name| name.strip_suffix(".sql"));
-        let is_shape = shape.is_some_and(|shape| code.contains(&format!("\"{shape}\"")));
-        if !is_named && !is_shape && !is_followed(name) {
+        if !code.contains(&format!("\"{name}\"")) {
             wrong.push(format!("{name} is not included anywhere"));
         }
         let comments = text.lines().take_while(|line| line.starts_with("--")).count();

@@ -8,7 +8,9 @@ use std::path::{Path, PathBuf};
 use serde_json::Value;
 use sqlx::{AssertSqlSafe, Executor, FromRow, SqlSafeStr};
 use uuid::Uuid;
+use whizbang::testing::shapes::{Capabilities, fit};
 
+use crate::approvals::store;
 use crate::on_every_era_and_e;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
@@ -49,14 +51,12 @@ struct SentStatement {
 
 /// Assembles the statements as the program sends them.
 ///
-/// `with:` puts a file after each file that it names; `also with:` sends it alone too. `around:` names its wrapper.
-/// `then:` names what follows it, on the named table or on each of the statement's tables. A file that others name is
-/// not a statement by itself.
+/// `with:` puts a file after each file that it names. `around:` names its wrapper. `then:` names what follows it, on
+/// the named table or on each of the statement's tables. A file that others name is not a statement by itself.
 fn sent() -> Vec<SentStatement> {
     let files: BTreeMap<String, String> = statements().into_iter().collect();
     let named = |text| {
-        let parts = ["-- with:", "-- also with:", "-- shapes:", "-- around:", "-- then:"]
-            .map(|label| header(text, label));
+        let parts = ["-- with:", "-- around:", "-- then:"].map(|label| header(text, label));
         parts.concat().into_iter().map(|part| part.split_once(" on ").map_or(part, |(part, _)| part))
     };
     let parts: BTreeSet<&str> = files
@@ -97,34 +97,30 @@ fn on_tables(files: &BTreeMap<String, String>, (name, text): (String, String)) -
     sent
 }
 
-/// Combines a file with each of its prefixes, recursively. It inherits their needs, except those that a prefix
-/// substitutes because the schema lacks them.
+/// Combines a file with each of its prefixes, recursively. It inherits their needs.
 fn forms(files: &BTreeMap<String, String>, name: &str) -> Vec<(String, String)> {
     let text = &files[name];
-    let (with, also) = (header(text, "-- with:"), header(text, "-- also with:"));
-    let shapes: Vec<&str> = header(text, "-- shapes:").iter().map(|shape| files[*shape].as_str()).collect();
-    // The statement with its shapes, after `WITH` or a comma.
-    let shaped = |first: &str| match shapes.as_slice() {
-        [] => text.clone(),
-        shapes => format!("{}{first}{}{text}", needs(&[text]), shapes.join(",")),
-    };
-    let mut sent = Vec::new();
+    let with = header(text, "-- with:");
     if with.is_empty() {
-        sent.push((name.to_owned(), shaped("WITH ")));
+        return vec![(name.to_owned(), text.clone())];
     }
     let (begin, end) = match header(text, "-- around:").first() {
         Some(around) => (format!("{}(", files[*around]), ")) AS c"),
         None => (String::new(), ""),
     };
-    for pattern in [with, also].concat() {
+    let mut sent = Vec::new();
+    for pattern in with {
         let first: Vec<_> = files.keys().filter(|file| names(pattern, file)).collect();
         assert!(!first.is_empty(), "{name} follows {pattern}, which is not there");
         for (first, before) in first.into_iter().flat_map(|first| forms(files, first)) {
-            let lacks = header(&before, "-- lacks:");
-            let mut needs = [header(text, "-- needs:"), header(&before, "-- needs:")].concat();
-            needs.retain(|need| !lacks.contains(need));
-            let (needs, lacks) = (needs.join(", "), lacks.join(", "));
-            let whole = format!("-- needs: {needs}\n-- lacks: {lacks}\n{begin}{before}{}{end}", shaped(","));
+            let whole = format!("{}{begin}{before}{text}{end}", needs(&[text, &before]));
+            if first.ends_with("passing_inbox.sql") {
+                // `on_work_rows` sends it once for each kind of row in a split inbox.
+                for shape in ["stateful_inbox", "stateless_inbox"] {
+                    let split = whole.replacen("-- needs: ", "-- needs: wh_inbox_state, ", 1);
+                    sent.push((format!("{name} on {shape}"), split.replace("inbox_rows", shape)));
+                }
+            }
             sent.push((format!("{name} with {first}"), whole));
         }
     }
@@ -176,6 +172,11 @@ async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
         ))
         .await;
     names.into_iter().collect()
+}
+
+/// What the program finds in a database.
+pub async fn probed(db: &TestDatabase) -> Capabilities {
+    store(&db.url()).read(async |tx| Ok(tx.capabilities().clone())).await.unwrap()
 }
 
 /// The statement with its marks filled as the program does it where all columns of the table are written.
@@ -232,22 +233,19 @@ async fn every_statement_prepares_on_every_era_that_has_what_it_needs() {
             .await;
         }
         let has = capabilities(&db).await;
+        let schema = probed(&db).await;
         let mut connection = db.connect().await;
         let path = if era == Era::B { format!("{SCHEMA}, public") } else { SCHEMA.to_owned() };
         connection.execute(AssertSqlSafe(format!("SET search_path = pg_catalog, {path}"))).await.unwrap();
         for statement in &statements {
             let (name, text) = (&statement.name, &written(statement, &has));
             let needs = header(text, "-- needs:");
-            let lacks = header(text, "-- lacks:");
             let has_table = statement.table.as_ref().is_none_or(|table| has.contains(table));
-            if !has_table
-                || !needs.iter().all(|need| has.contains(*need))
-                || lacks.iter().any(|lack| has.contains(*lack))
-            {
+            if !has_table || !needs.iter().all(|need| has.contains(*need)) {
                 continue;
             }
             *prepared.entry(name).or_default() += 1;
-            for statement in single_statements(text) {
+            for statement in single_statements(&fit(text, &schema)) {
                 if let Err(error) = connection.prepare(AssertSqlSafe(statement).into_sql_str()).await {
                     wrong.push(format!("{name} on era {}: {error}", era.letter()));
                 }
@@ -277,21 +275,31 @@ async fn every_statement_prepares_on_every_era_that_has_what_it_needs() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// FOR UPDATE on a shape locks nothing, and PostgreSQL says nothing about it.
+fn names_a_shape(sql: &str) -> bool {
+    fit(sql, &Capabilities::default()) != sql
+}
+
+/// A shape is the bare table on one schema and a join on the next, so a lock on it would take different rows.
 #[test]
 fn locking_statements_name_the_real_tables() {
     let locks = |statement: &SentStatement| {
-        ["FOR UPDATE", "FOR SHARE"].iter().any(|lock| statement.text.contains(lock))
+        ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"].iter().any(|lock| statement.text.contains(lock))
     };
     let locking: Vec<SentStatement> = sent().into_iter().filter(locks).collect();
-    assert!(locking.len() > 5);
+    assert!(locking.len() > 5 && names_a_shape("SELECT FROM inbox_rows AS w FOR UPDATE"));
     for SentStatement { name, text, .. } in locking {
-        assert!(
-            !["outbox_rows", "inbox_rows", "inbox_states", "perspective_rows", "work"]
-                .iter()
-                .any(|shape| text.contains(&format!(" {shape} AS "))),
-            "{name}"
-        );
+        assert!(!names_a_shape(&text), "{name}");
+    }
+}
+
+/// The checks of what changes the service's tables look for their real names.
+#[test]
+fn no_statement_deletes_from_a_shape() {
+    for (name, text) in statements() {
+        for rest in text.split("DELETE FROM ").skip(1) {
+            let table = rest.split_whitespace().next().unwrap();
+            assert!(!names_a_shape(&format!("FROM {table}")), "{name}");
+        }
     }
 }
 

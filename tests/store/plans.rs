@@ -7,7 +7,9 @@ use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::types::Json;
 use sqlx::{Arguments, Row as _};
 use uuid::Uuid;
+use whizbang::testing::shapes::fit;
 
+use crate::catalog::probed;
 use crate::on_every_era;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -15,6 +17,7 @@ use crate::support::era::Era;
 on_every_era!(
     the_first_page_of_poison_candidates_comes_by_the_index_on_attempts,
     the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them,
+    a_shape_adds_nothing_to_the_plan_of_a_look_up,
     dead_letters_come_by_their_primary_key_either_way,
     failed_rows_are_counted_by_the_index_of_failed_rows,
     the_heads_of_outbox_streams_come_by_index,
@@ -46,7 +49,7 @@ async fn fill(db: &TestDatabase) {
 
 /// The plan of a statement as the program runs it: unnamed, planned with its values.
 async fn plan(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String {
-    let explain = format!("EXPLAIN {sql}");
+    let explain = format!("EXPLAIN {}", fit(sql, &probed(db).await));
     let rows: Vec<PgRow> = sqlx::query_with(sqlx::AssertSqlSafe(explain), arguments)
         .persistent(false)
         .fetch_all(&mut db.connect().await)
@@ -99,30 +102,22 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     arguments
 }
 
-/// A statement of several files, each after the shape that it names.
+/// A statement of several files.
 fn on<const N: usize>(files: [&str; N]) -> String {
     let read = |file: &str| {
         fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store").join(file)).unwrap()
     };
-    let mut sql = String::new();
-    for text in files.map(read) {
-        if let Some(shape) = text.lines().find_map(|line| line.strip_prefix("-- shapes: ")) {
-            sql.push_str(if sql.is_empty() { "WITH " } else { "," });
-            sql.push_str(&read(shape));
-        }
-        sql.push_str(&text);
-    }
-    sql
+    files.map(read).concat()
 }
 
 async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: TestDatabase) {
     fill(&db).await;
     let (shape, inbox_index) = if db.era() >= Era::D {
-        ("service/shapes/stateful_inbox.sql", "idx_inbox_state_stuck_sentinel")
+        ("stateful_inbox", "idx_inbox_state_stuck_sentinel")
     } else {
-        ("service/shapes/inbox_whole.sql", "idx_inbox_stuck_sentinel")
+        ("inbox_rows", "idx_inbox_stuck_sentinel")
     };
-    let inbox = on([shape, "service/work_rows/passing_inbox.sql"]);
+    let inbox = on(["service/work_rows/passing_inbox.sql"]).replace("inbox_rows", shape);
     let files =
         [(on(["service/work_rows/passing_outbox.sql"]), "idx_outbox_stuck_sentinel"), (inbox, inbox_index)];
     // By attempts; oldest; newest.
@@ -150,25 +145,43 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
     }
     if db.era() >= Era::D {
         // Rows that lack their state were never tried: nobody looks for them.
-        let keys = on([
-            "service/shapes/stateless_inbox.sql",
-            "service/work_rows/passing_inbox.sql",
-            "service/judged/which_work_rows.sql",
-        ]);
+        let keys = on(["service/work_rows/passing_inbox.sql", "service/judged/which_work_rows.sql"])
+            .replace("inbox_rows", "stateless_inbox");
         let plan = plan(&db, &keys, filter(Some(10), true)).await;
         assert!(plan.contains("One-Time Filter: false") && !plan.contains("Scan"), "{plan}");
     }
 }
 
 async fn the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them(db: TestDatabase) {
-    let shape = if db.era() >= Era::C {
-        "service/shapes/events_apart.sql"
-    } else {
-        "service/shapes/events_inline.sql"
-    };
-    let sql = on([shape, "service/work_rows/passing_perspective.sql", "service/judged/which_work_rows.sql"]);
+    let sql = on(["service/work_rows/passing_perspective.sql", "service/judged/which_work_rows.sql"]);
     let plan = plan(&db, &sql, filter(None, true)).await;
     assert!(!plan.contains("event_store") && !plan.contains("event_body"), "{plan}");
+}
+
+async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
+    fill(&db).await;
+    let ids = || {
+        let mut arguments = PgArguments::default();
+        arguments.add(vec![Uuid::max()]).unwrap();
+        arguments
+    };
+    for file in [
+        "service/other_ids/messages.sql",
+        "service/streams/in_several_tables.sql",
+        "service/dead_letters/back_in_work.sql",
+    ] {
+        let on_shapes = on([file]);
+        let on_the_table = on_shapes.replace("inbox_rows", "wh_inbox");
+        assert_ne!(on_shapes, on_the_table);
+        // Aliases and costs may differ, so compare which relation each scan reads, and how.
+        let scans = |plan: String| -> Vec<String> {
+            let scans = plan.lines().filter_map(|line| line.split_once("Scan ")?.1.split_once("  (cost"));
+            scans.map(|(scan, _)| scan.rsplit_once(' ').unwrap().0.to_owned()).collect()
+        };
+        let expected = scans(plan(&db, &on_the_table, ids()).await);
+        assert!(expected.iter().any(|scan| scan.contains("wh_inbox")), "{expected:?}");
+        assert_eq!(scans(plan(&db, &on_shapes, ids()).await), expected, "{file}");
+    }
 }
 
 async fn dead_letters_come_by_their_primary_key_either_way(db: TestDatabase) {

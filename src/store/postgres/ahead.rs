@@ -90,7 +90,7 @@ impl ReadTx<'_> {
         if !questions.iter().any(Inline::asks) {
             return questions.iter().map(|_| Ok(Vec::new())).collect();
         }
-        let texts: Vec<String> = questions.iter().map(Inline::text).collect();
+        let texts: Vec<String> = questions.iter().map(|question| question.text_for(self)).collect();
         let limit = limit.map(|limit| Inline::limit(limit).text()).unwrap_or_default();
         let mut begin = sql!("postgres/session/within_savepoint.sql");
         loop {

@@ -16,6 +16,7 @@ use uuid::Uuid;
 
 use super::depth::Cut;
 use super::read::ReadTx;
+use super::statement::Sql;
 use crate::domain::tools::instant::Instant as Time;
 use crate::error::Result;
 
@@ -26,7 +27,7 @@ const END: &str = "-- end";
 
 /// A statement from a `.sql` file, with the values of its parameters.
 pub struct Inline {
-    sql: &'static str,
+    sql: Sql,
     values: Vec<String>,
     sets: bool,
     cut: Option<Cut>,
@@ -34,8 +35,8 @@ pub struct Inline {
 
 impl Inline {
     /// Starts a statement. Add its parameters in order.
-    pub(in crate::store) fn new(sql: &'static str) -> Self {
-        Self { sql, values: Vec::new(), sets: false, cut: None }
+    pub(in crate::store) fn new(sql: impl Into<Sql>) -> Self {
+        Self { sql: sql.into(), values: Vec::new(), sets: false, cut: None }
     }
 
     /// Stops the statement's scan at `cut`.
@@ -85,7 +86,7 @@ impl Inline {
         self
     }
 
-    /// Adds a scalar subquery.
+    /// Adds a scalar subquery. Like any value it is not fitted to the schema, so it cannot read a shape.
     pub(in crate::store) fn answer(mut self, question: &Self) -> Self {
         self.values.push(format!("({})", question.text()));
         self
@@ -126,12 +127,20 @@ impl Inline {
         self
     }
 
-    /// Renders the statement with its parameters filled in.
-    ///
-    /// Comments are stripped first, because a value containing a newline could break out of one. The user's filters
-    /// between [`MORE`] and [`END`] are stripped too.
+    /// Renders the statement with its parameters filled in, for any schema.
     pub(in crate::store) fn text(&self) -> String {
-        let mut text = String::with_capacity(self.sql.len());
+        self.filled(&self.code())
+    }
+
+    /// Like [`text`](Self::text), for the schema of `tx`. The values go in last, so that they are never rewritten.
+    pub(super) fn text_for(&self, tx: &ReadTx<'_>) -> String {
+        self.filled(&tx.fitted(&self.code()))
+    }
+
+    /// The statement without comments, because a value containing a newline could break out of one. The user's filters
+    /// between [`MORE`] and [`END`] are stripped too.
+    fn code(&self) -> String {
+        let mut code = String::with_capacity(self.sql.len());
         let mut more = false;
         for line in self.sql.lines() {
             match line.trim_start() {
@@ -139,24 +148,26 @@ impl Inline {
                 END => more = false,
                 _ => {}
             }
-            if more {
-                continue;
+            if !more {
+                code.extend([line.split("--").next().unwrap_or_default(), "\n"]);
             }
-            let mut code = line.split("--").next().unwrap_or_default();
-            while let Some(at) = code.find('$') {
-                text.push_str(&code[..at]);
-                let digits = code[at + 1..].bytes().take_while(u8::is_ascii_digit).count();
-                let number = code[at + 1..=at + digits].parse::<usize>().ok();
-                match number.and_then(|number| self.values.get(number.checked_sub(1)?)) {
-                    Some(value) => text.push_str(value),
-                    None => text.push('$'),
-                }
-                code = &code[at + 1 + digits..];
-            }
-            text.push_str(code);
-            text.push('\n');
         }
-        self.cut.map(|cut| cut.apply(&text)).unwrap_or(text)
+        self.cut.map(|cut| cut.apply(&code)).unwrap_or(code)
+    }
+
+    fn filled(&self, mut code: &str) -> String {
+        let mut text = String::with_capacity(code.len());
+        while let Some(at) = code.find('$') {
+            text.push_str(&code[..at]);
+            let digits = code[at + 1..].bytes().take_while(u8::is_ascii_digit).count();
+            let number = code[at + 1..=at + digits].parse::<usize>().ok();
+            match number.and_then(|number| self.values.get(number.checked_sub(1)?)) {
+                Some(value) => text.push_str(value),
+                None => text.push('$'),
+            }
+            code = &code[at + 1 + digits..];
+        }
+        text + code
     }
 }
 
@@ -171,7 +182,7 @@ impl ReadTx<'_> {
             return Ok(answers);
         }
         let begun = Instant::now();
-        let texts = statements.each_ref().map(Inline::text);
+        let texts = statements.each_ref().map(|statement| statement.text_for(self));
         let (answered, failed) = self.send(&texts.each_ref().map(String::as_str)).await;
         if let Some(error) = failed {
             return Err(self.abort_with(doing, error));

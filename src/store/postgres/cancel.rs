@@ -6,7 +6,7 @@ use sqlx::Connection;
 
 use super::connect;
 use super::progress::{Backend, Progress};
-use super::read::statement;
+use super::statement::bare;
 use crate::domain::tools::instant::Instant;
 
 /// Cancels the statements of `backends` over a new connection.
@@ -17,7 +17,7 @@ pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) 
     let (Some(server), false) = (progress.server(), backends.is_empty()) else { return };
     let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else { return };
     for backend in backends {
-        let cancel = statement(sql!("postgres/session/cancel.sql"))
+        let cancel = bare(sql!("postgres/session/cancel.sql"))
             .bind(backend.pid)
             .bind(Instant::from_pg_micros(backend.started));
         let _ = cancel.execute(&mut connection).await;

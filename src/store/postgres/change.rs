@@ -9,7 +9,8 @@ use tracing::debug;
 use uuid::Uuid;
 
 use super::failure::failure;
-use super::read::{ReadTx, Statement};
+use super::read::ReadTx;
+use super::statement::Statement;
 use crate::domain::change::{Action, Actor};
 use crate::error::{ExitStatus, Result};
 
@@ -128,10 +129,10 @@ impl<'c> AuditedTx<'c> {
     }
 
     /// Runs a statement and returns the number of rows it changed.
-    pub(in crate::store) async fn execute(&mut self, doing: &str, statement: Statement<'_>) -> Result<u64> {
+    pub(in crate::store) async fn execute(&mut self, doing: &str, statement: Statement) -> Result<u64> {
+        let query = self.read.prepare(doing, statement).await?;
         let begun = Instant::now();
-        let done =
-            statement.execute(&mut *self.read.connection).await.map_err(|error| failure(doing, error))?;
+        let done = query.execute(&mut *self.read.connection).await.map_err(|error| failure(doing, error))?;
         debug!(rows = done.rows_affected(), elapsed = ?begun.elapsed(), "{doing}");
         Ok(done.rows_affected())
     }

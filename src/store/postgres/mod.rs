@@ -15,3 +15,4 @@ mod pooler;
 pub(super) mod progress;
 pub(super) mod read;
 pub(super) mod session;
+pub(super) mod statement;

@@ -12,8 +12,8 @@ use sqlx::postgres::PgConnection;
 
 use super::connect;
 use super::failure::failure;
-use super::read::statement;
 use super::session::Store;
+use super::statement::bare;
 use crate::error::{Error, ExitStatus, Result};
 
 /// How long a live server may take to answer a ping.
@@ -44,13 +44,13 @@ impl Store {
         // The level is explicit because a default of repeatable read would hold a snapshot.
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY";
         sqlx::raw_sql(begin).execute(&mut connection).await.map_err(|error| failure(doing, error))?;
-        let lasting = statement(sql!("postgres/named_lock/last.sql"));
+        let lasting = bare(sql!("postgres/named_lock/last.sql"));
         lasting.execute(&mut connection).await.map_err(|error| failure(doing, error))?;
         let mut names = names.to_vec();
         names.sort();
         names.dedup();
         for name in names {
-            let row = statement(sql!("postgres/named_lock/try.sql"))
+            let row = bare(sql!("postgres/named_lock/try.sql"))
                 .bind(name.clone())
                 .fetch_one(&mut connection)
                 .await
@@ -66,7 +66,7 @@ impl Store {
 impl NamedLock {
     /// Fails with unavailable (8) if the connection was lost, and the locks with it.
     pub async fn still_held(&mut self) -> Result<()> {
-        let ask = statement(sql!("postgres/named_lock/ping.sql")).execute(&mut self.connection);
+        let ask = bare(sql!("postgres/named_lock/ping.sql")).execute(&mut self.connection);
         match tokio::time::timeout(PING_TIMEOUT, ask).await {
             Ok(Ok(_)) => Ok(()),
             _ => Err(Error::new(

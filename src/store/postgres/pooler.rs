@@ -5,8 +5,8 @@ use sqlx::{Connection, Row};
 
 use super::connect;
 use super::failure::failure;
-use super::read::statement;
 use super::session::{Limits, Store};
+use super::statement::bare;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::SslMode;
 
@@ -29,7 +29,7 @@ impl Store {
             _ => connect::open(&target, limit).await?.connection,
         };
         let doing = "learn whether a pooler stands between";
-        let row = statement(sql!("postgres/session/direct.sql"))
+        let row = bare(sql!("postgres/session/direct.sql"))
             .fetch_one(&mut connection)
             .await
             .map_err(|error| failure(doing, error))?;

@@ -4,18 +4,18 @@ use std::fmt;
 use std::time::{Duration, Instant};
 
 use futures_util::TryStreamExt;
-use sqlx::postgres::{PgArguments, PgConnection, PgRow};
-use sqlx::query::Query;
-use sqlx::{AssertSqlSafe, FromRow, Postgres, Row};
+use sqlx::postgres::{PgConnection, PgRow};
+use sqlx::{AssertSqlSafe, FromRow, Row};
 use tracing::debug;
 use uuid::Uuid;
 
 use super::ahead::Answers;
 use super::batch::Inline;
-use super::depth::{Bounds, Cut};
+use super::depth::Bounds;
 use super::failure::failure;
 use super::found::Capabilities;
-use super::session::{Limits, settings};
+use super::session::{Fit, Limits, settings};
+use super::statement::Statement;
 use crate::domain::tools::instant::Instant as Time;
 use crate::error::{Error, ExitStatus, Result};
 
@@ -39,6 +39,7 @@ use crate::error::{Error, ExitStatus, Result};
 pub struct ReadTx<'c> {
     pub(in crate::store) connection: &'c mut PgConnection,
     pub(in crate::store) capabilities: Capabilities,
+    pub(in crate::store) fit: Fit,
     pub(in crate::store) now: Time,
     /// Transaction settings that have not been sent yet. If possible, they go with the first statement.
     pub(in crate::store) settings: String,
@@ -47,22 +48,6 @@ pub struct ReadTx<'c> {
     /// A failure aborted the transaction.
     pub(in crate::store) broken: bool,
     pub(in crate::store) bounds: Bounds,
-}
-
-/// A statement with its arguments; unnamed, so that it works behind a pooler in transaction mode.
-pub(in crate::store) type Statement<'q> = Query<'q, Postgres, PgArguments>;
-
-/// Begins a statement from one of the `.sql` files.
-pub(in crate::store) fn statement<'q>(sql: &'static str) -> Statement<'q> {
-    sqlx::query(sql).persistent(false)
-}
-
-/// Like [`statement`], but its scan stops at `cut`.
-pub(in crate::store) fn statement_up_to<'q>(sql: &'static str, cut: Option<Cut>) -> Statement<'q> {
-    match cut {
-        Some(cut) => sqlx::query(AssertSqlSafe(cut.apply(sql))).persistent(false),
-        None => statement(sql),
-    }
 }
 
 /// Reads a domain type from the columns of the same names; the domain itself does not know the database.
@@ -199,6 +184,11 @@ impl ReadTx<'_> {
         self.broken
     }
 
+    /// Our SQL as this schema needs it.
+    pub(super) fn fitted(&self, sql: &str) -> String {
+        (self.fit)(sql, &self.capabilities)
+    }
+
     /// Converts a driver error and marks the transaction as aborted.
     pub(super) fn abort_with(&mut self, doing: &str, error: sqlx::Error) -> Error {
         self.broken = true;
@@ -226,7 +216,7 @@ impl ReadTx<'_> {
     }
 
     /// All rows of a statement. `doing` completes "could not ..".
-    pub(in crate::store) async fn rows<T>(&mut self, doing: &str, statement: Statement<'_>) -> Result<Vec<T>>
+    pub(in crate::store) async fn rows<T>(&mut self, doing: &str, statement: Statement) -> Result<Vec<T>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
@@ -237,7 +227,7 @@ impl ReadTx<'_> {
     pub(in crate::store) async fn ids<C: FromIterator<Uuid>>(
         &mut self,
         doing: &str,
-        statement: Statement<'_>,
+        statement: Statement,
     ) -> Result<C> {
         read_ids(doing, &self.raw_rows(doing, statement).await?)
     }
@@ -246,14 +236,13 @@ impl ReadTx<'_> {
     pub(in crate::store) async fn each<T>(
         &mut self,
         doing: &str,
-        statement: Statement<'_>,
+        statement: Statement,
         mut take: impl FnMut(T),
     ) -> Result<()>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.settle().await?;
-        let mut rows = statement.fetch(&mut *self.connection);
+        let mut rows = self.prepare(doing, statement).await?.fetch(&mut *self.connection);
         while let Some(row) = rows.try_next().await.map_err(|error| {
             self.broken = true;
             failure(doing, error)
@@ -268,7 +257,7 @@ impl ReadTx<'_> {
         &mut self,
         doing: &str,
         id: &str,
-        statement: Statement<'_>,
+        statement: Statement,
     ) -> Result<Vec<Decoded<T>>>
     where
         T: for<'r> FromRow<'r, PgRow>,
@@ -281,7 +270,7 @@ impl ReadTx<'_> {
         &mut self,
         doing: &str,
         id: &str,
-        statement: Statement<'_>,
+        statement: Statement,
     ) -> Result<Vec<(K, Decoded<T>)>>
     where
         K: for<'r> FromRow<'r, PgRow>,
@@ -291,16 +280,14 @@ impl ReadTx<'_> {
     }
 
     /// The one row of a statement that always has one.
-    pub(in crate::store) async fn row<T>(&mut self, doing: &str, statement: Statement<'_>) -> Result<T>
+    pub(in crate::store) async fn row<T>(&mut self, doing: &str, statement: Statement) -> Result<T>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.settle().await?;
+        let query = self.prepare(doing, statement).await?;
         let begun = Instant::now();
-        let row = statement
-            .fetch_one(&mut *self.connection)
-            .await
-            .map_err(|error| self.abort_with(doing, error))?;
+        let row =
+            query.fetch_one(&mut *self.connection).await.map_err(|error| self.abort_with(doing, error))?;
         debug!(rows = 1, elapsed = ?begun.elapsed(), "{doing}");
         T::from_row(&row).map_err(|error| failure(doing, error))
     }
@@ -309,14 +296,14 @@ impl ReadTx<'_> {
     pub(in crate::store) async fn optional<T>(
         &mut self,
         doing: &str,
-        statement: Statement<'_>,
+        statement: Statement,
     ) -> Result<Option<T>>
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.settle().await?;
+        let query = self.prepare(doing, statement).await?;
         let begun = Instant::now();
-        let row = statement
+        let row = query
             .fetch_optional(&mut *self.connection)
             .await
             .map_err(|error| self.abort_with(doing, error))?;
@@ -328,7 +315,7 @@ impl ReadTx<'_> {
     pub(in crate::store) async fn rows_in_time<T>(
         &mut self,
         doing: &str,
-        statement: Statement<'_>,
+        statement: Statement,
     ) -> Result<Option<Vec<T>>>
     where
         T: for<'r> FromRow<'r, PgRow>,
@@ -341,7 +328,7 @@ impl ReadTx<'_> {
         &mut self,
         limit: Option<Duration>,
         doing: &str,
-        statement: Statement<'_>,
+        statement: Statement,
     ) -> Result<Option<Vec<T>>>
     where
         T: for<'r> FromRow<'r, PgRow>,
@@ -375,14 +362,12 @@ impl ReadTx<'_> {
     pub(in crate::store) async fn raw_rows(
         &mut self,
         doing: &str,
-        statement: Statement<'_>,
+        statement: Statement,
     ) -> Result<Vec<PgRow>> {
-        self.settle().await?;
+        let query = self.prepare(doing, statement).await?;
         let begun = Instant::now();
-        let rows = statement
-            .fetch_all(&mut *self.connection)
-            .await
-            .map_err(|error| self.abort_with(doing, error))?;
+        let rows =
+            query.fetch_all(&mut *self.connection).await.map_err(|error| self.abort_with(doing, error))?;
         debug!(rows = rows.len(), elapsed = ?begun.elapsed(), "{doing}");
         Ok(rows)
     }

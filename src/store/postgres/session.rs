@@ -47,13 +47,17 @@ impl Trust {
     }
 }
 
-/// Detects the schema's capabilities at the start of a transaction.
+/// Rewrites our SQL for a schema with these capabilities.
+pub(in crate::store) type Fit = fn(&str, &Capabilities) -> String;
+
+/// Detects the schema's capabilities at the start of a transaction, and adapts statements to them.
 #[derive(Clone, Copy)]
 pub(in crate::store) struct Probe {
     /// Returns [`TransactionStart`], followed by the rows that `choose` reads.
     pub question: &'static str,
     /// Picks the capabilities of the named service, or else of the only one.
     pub choose: fn(&[PgRow], Option<&str>) -> Result<Capabilities, sqlx::Error>,
+    pub fit: Fit,
 }
 
 /// The connection to one database, opened at the first use.
@@ -244,6 +248,7 @@ impl Store {
             settings,
             connection,
             capabilities,
+            fit: probe.fit,
             now,
             answers: Answers::default(),
             broken: false,

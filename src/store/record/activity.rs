@@ -5,7 +5,8 @@ use uuid::Uuid;
 
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// Operations with the same action and state, and the totals of their items.
 #[derive(Clone, Debug, FromRow)]

@@ -13,8 +13,9 @@ use crate::domain::change::{Action, Outcome, Tally};
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
+use crate::store::postgres::statement::statement;
 
 /// Describes operations that need a second person's approval. Only the policy's owner may change rules.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]

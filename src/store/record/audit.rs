@@ -14,7 +14,8 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::ahead::IN_TIME;
 use crate::store::postgres::batch::Inline;
-use crate::store::postgres::read::{ReadTx, read, statement};
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::statement;
 use crate::store::service::filters::any;
 
 /// Selects operations. An empty list matches everything.

@@ -28,8 +28,9 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::read::{Statement, read, statement};
+use crate::store::postgres::read::read;
 use crate::store::postgres::session::Store;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters::{self, FilterContext, on_dead_letters, on_work_rows};
 use crate::store::service::judged;
 use crate::store::service::writes::dispositions;
@@ -207,7 +208,8 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
         }
         Members::WorkRows(filter) => {
             let admitted = judged::work_rows(tx, filter).await?;
-            let sql = on_work_rows!(tx.capabilities(), around "record/bulk/choose_work_rows.sql", "record/bulk/work_row_keys.sql");
+            let keys = on_work_rows(tx, filter, sql!("record/bulk/work_row_keys.sql"));
+            let sql = [sql!("record/bulk/choose_work_rows.sql"), &keys, ") AS c"].concat();
             filters::work_rows(sql, filter, &admitted, tx.now()).bind(operation).bind(last_first)
         }
     };
@@ -219,7 +221,7 @@ async fn passing(
     tx: &mut AuditedTx<'_>,
     choose: &'static str,
     filter: &DeadLetterFilter,
-) -> Result<Statement<'static>> {
+) -> Result<Statement> {
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
     Ok(filters::dead_letters(choose, filter, &admitted, FilterContext::by(tx)).bind(tx.operation_id()))

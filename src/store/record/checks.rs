@@ -10,7 +10,6 @@ use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::service::filters::on_inbox;
 
 /// Parked rows that have not moved although their time has come.
 #[derive(Clone, Copy, Debug, FromRow)]
@@ -31,8 +30,7 @@ pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<Overdue> {
 
 /// The query of [`parked_overdue`], for prefetching.
 pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Inline {
-    let split = tx.capabilities().split_inbox();
-    about_service(tx, on_inbox!(split, sql!("record/checks/parked_overdue.sql")))
+    about_service(tx, sql!("record/checks/parked_overdue.sql"))
 }
 
 /// Operations that await approval, and those that bypassed it within the last day.

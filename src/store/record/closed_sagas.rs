@@ -11,7 +11,8 @@ use crate::domain::saga::repair::Repair;
 use crate::domain::saga::{Definition, Messages, Standing};
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 use crate::store::service::configured::unanswered;
 use crate::store::service::sagas;
 

@@ -19,8 +19,9 @@ use crate::error::{Error, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::failure;
-use crate::store::postgres::read::{ReadTx, columns, read, statement};
+use crate::store::postgres::read::{ReadTx, columns, read};
 use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::statement::statement;
 use crate::store::service::filters::any;
 
 /// The result of checking an invariant.

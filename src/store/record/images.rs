@@ -5,7 +5,7 @@ use uuid::Uuid;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::statement;
+use crate::store::postgres::statement::statement;
 use crate::store::service::columns::TableSql;
 
 /// Records the complete rows as the before-images of items `ordinals`.

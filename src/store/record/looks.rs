@@ -8,8 +8,8 @@ use sqlx::types::Json;
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::read::statement;
 use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::statement::statement;
 use crate::store::service::capabilities::older_schema;
 
 #[derive(FromRow)]

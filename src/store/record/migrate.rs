@@ -22,8 +22,9 @@ use crate::store::postgres::ahead::Answers;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::depth::Bounds;
 use crate::store::postgres::failure::failure;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{self, Store};
+use crate::store::postgres::statement::{bare, statement};
 use crate::store::service::choice::PROBE;
 use crate::store::service::whizbang_schema::{self, Shape};
 
@@ -201,7 +202,7 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
 /// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's transaction.
 async fn make_whizbang(connection: &mut PgConnection, schema: &str, from: Option<Shape>) -> Result<()> {
     let doing = format!("create schema {schema}");
-    statement(sql!("record/migrate/choose_service.sql"))
+    bare(sql!("record/migrate/choose_service.sql"))
         .bind(schema.to_owned())
         .execute(&mut *connection)
         .await
@@ -249,6 +250,7 @@ impl Store {
             settings,
             connection: &mut transaction,
             capabilities,
+            fit: PROBE.fit,
             now,
             answers: Answers::default(),
             broken: false,
@@ -278,6 +280,7 @@ impl Store {
             settings,
             connection: &mut transaction,
             capabilities,
+            fit: PROBE.fit,
             now,
             answers: Answers::default(),
             broken: false,

@@ -8,7 +8,8 @@ use uuid::Uuid;
 use crate::domain::change::{ItemResult, Outcome, Tally, Target};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, Request};
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 impl AuditedTx<'_> {
     /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit chain.

@@ -12,9 +12,9 @@ use crate::domain::outcome::{Evidence, Fate, OutcomeEvidence};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tools::instant::Instant;
 use crate::error::{ExitStatus, Result};
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters::ERROR_TEXT;
-use crate::store::service::filters::on_inbox;
 use crate::store::service::service_settings;
 
 /// One item, and what became of its message.
@@ -80,10 +80,12 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i3
     let doing = "look at what became of the items";
     let find = statement(sql!("record/outcomes/items.sql")).bind(operation).bind(below).bind(ERROR_TEXT);
     let items: Vec<Item> = tx.rows(doing, find).await?;
-    let split = tx.capabilities().split_inbox();
-    let inbox = on_inbox!(split, sql!("record/outcomes/inbox.sql"));
     let mut rows: BTreeMap<i32, Row> = BTreeMap::new();
-    for sql in [sql!("record/outcomes/outbox.sql"), inbox, sql!("record/outcomes/perspective.sql")] {
+    for sql in [
+        sql!("record/outcomes/outbox.sql"),
+        sql!("record/outcomes/inbox.sql"),
+        sql!("record/outcomes/perspective.sql"),
+    ] {
         let of_table: Vec<Row> =
             tx.rows(doing, statement(sql).bind(operation).bind(below).bind(ERROR_TEXT)).await?;
         rows.extend(of_table.into_iter().map(|row| (row.ordinal, row)));

@@ -15,8 +15,9 @@ use crate::domain::saga::{Definition, Saga};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::read::{ReadTx, columns, statement};
+use crate::store::postgres::read::{ReadTx, columns};
 use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::statement::statement;
 use crate::store::service::{configured, sagas};
 
 struct Row {

@@ -12,8 +12,8 @@ use uuid::Uuid;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, statement};
-use crate::store::service::filters::on_any_dead_letters;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// A part of an operation: one chunk of it, or all that one transaction did.
 pub type PartKey = (Uuid, Option<i32>);
@@ -82,10 +82,13 @@ struct NeededImage {
 
 /// The ordinals of items whose images are still needed, because their messages are waiting or dead.
 pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
-    let sql = on_any_dead_letters!(tx.capabilities().dead_letters(), "record/retention/needed.sql");
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
-    let found: Vec<NeededImage> =
-        tx.rows("look at which images are needed", statement(sql).bind(ids).bind(chunks)).await?;
+    let found: Vec<NeededImage> = tx
+        .rows(
+            "look at which images are needed",
+            statement(sql!("record/retention/needed.sql")).bind(ids).bind(chunks),
+        )
+        .await?;
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
     for item in found {
         needed.entry((item.operation_id, item.chunk)).or_default().push(item.ordinal);

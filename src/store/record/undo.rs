@@ -11,7 +11,8 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 use crate::store::service::writes::undo::{about, ordinals};
 
 /// An item that an operation changed.

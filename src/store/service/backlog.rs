@@ -3,14 +3,14 @@
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
-use super::filters::on_work_tables;
 use super::parts::{self, Part};
 use crate::domain::backoff;
 use crate::domain::histogram::ahead_bounds;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement_up_to};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WaitReason {
@@ -41,13 +41,13 @@ pub struct Scheduled {
 /// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same rule as in
 /// [`backoff::explain`].
 pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
-    let sql = on_work_tables!(tx.capabilities().split_inbox(), sql!("service/backlog/scheduled.sql"));
+    let sql = sql!("service/backlog/scheduled.sql");
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
         .filter_map(|tries| i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok())
         .collect();
     parts::narrow(tx, Part::Scheduled).await;
     let scheduled =
-        statement_up_to(sql, parts::cut(tx, Part::Scheduled)).bind(delays).bind(ahead_bounds(tx.now()));
+        statement(sql).up_to(parts::cut(tx, Part::Scheduled)).bind(delays).bind(ahead_bounds(tx.now()));
     tx.rows("count the scheduled rows", scheduled).await
 }
 

@@ -3,9 +3,9 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::on_events;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct StoredBody {
@@ -25,6 +25,6 @@ pub async fn of_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBod
 
 /// Reads the body of a stored event. The text is missing if the body was reaped (facts §1.8).
 pub async fn of_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
-    let sql = on_events!(tx.capabilities().table("wh_event_body"), sql!("service/messages/event_body.sql"));
-    tx.optional("read the body of the event", statement(sql).bind(id)).await
+    tx.optional("read the body of the event", statement(sql!("service/messages/event_body.sql")).bind(id))
+        .await
 }

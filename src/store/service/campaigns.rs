@@ -9,7 +9,8 @@ use uuid::Uuid;
 use super::parts::{self, Part};
 use crate::domain::campaign::{Campaign, CampaignVerdict, Cohort};
 use crate::error::{Error, Result};
-use crate::store::postgres::read::{ReadTx, statement, statement_up_to};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 const CAMPAIGNS: &str = "wh_dlq_probe_campaigns";
 /// How many characters of an error text to read.
@@ -55,7 +56,8 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
         return Ok(None);
     }
     parts::narrow(tx, Part::DeadLetters).await;
-    let list = statement_up_to(sql!("service/campaigns/list.sql"), parts::cut(tx, Part::DeadLetters))
+    let list = statement(sql!("service/campaigns/list.sql"))
+        .up_to(parts::cut(tx, Part::DeadLetters))
         .bind(limit)
         .bind(ERROR_TEXT);
     tx.rows("list the service's campaigns", list).await.map(Some)

@@ -6,7 +6,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 
 use super::capabilities::Capabilities;
-use super::columns;
+use super::{columns, shapes};
 use crate::domain::printed::command;
 use crate::domain::scope::Scope;
 use crate::error::{Error, ExitStatus, Result};
@@ -21,6 +21,7 @@ pub(in crate::store) const PROBE: Probe = Probe {
         let relations: Result<Vec<Relation>, _> = rows.iter().map(Relation::from_row).collect();
         Ok(choose(relations?, schema))
     },
+    fit: shapes::fit,
 };
 
 impl Store {

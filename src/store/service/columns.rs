@@ -5,13 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use sqlx::{AssertSqlSafe, FromRow};
+use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::capabilities::Capabilities;
 use crate::error::Result;
 use crate::store::postgres::names::quoted;
-use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
 
 /// The tables we insert into, with their known columns across all eras (facts §1.1 to §1.9).
 pub const KNOWN: [(&str, &[&str]); 5] = [
@@ -216,8 +217,8 @@ impl TableSql {
         Self(self.0.replace("{bodies}", if inline { "wh_event_store" } else { "wh_event_body" }))
     }
 
-    pub fn statement(&self) -> Statement<'_> {
-        sqlx::query(AssertSqlSafe(self.0.as_str())).persistent(false)
+    pub fn statement(&self) -> Statement {
+        statement(self.0.clone())
     }
 }
 

@@ -7,14 +7,15 @@ use std::collections::BTreeMap;
 use std::error::Error as _;
 use std::time::Duration;
 
+use sqlx::FromRow;
 use sqlx::types::Json;
-use sqlx::{AssertSqlSafe, FromRow};
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::Refusal;
 use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::Statement;
 
 /// A row as text values by column name. Numbers keep all their digits, times are formatted as in JSON (RFC 3339 or
 /// `infinity`), and booleans are `true` or `false`.
@@ -60,7 +61,7 @@ pub async fn each(
         tx.batch("set a time limit", [Inline::limit(limit)]).await?;
     }
     let sql = format!("{} LIMIT {}", within(sql!("service/configured/rows.sql"), query.sql), query.limit);
-    let mut statement = sqlx::query(AssertSqlSafe(sql)).persistent(false);
+    let mut statement = Statement::configured(sql);
     for argument in query.arguments {
         statement = statement.bind(*argument);
     }
@@ -108,7 +109,7 @@ pub(in crate::store) async fn effect(
 ) -> Result<u64> {
     tx.batch("set a time limit", [Inline::limit(timeout)]).await?;
     let named = (1..=arguments.len()).rev().find(|number| sql.contains(&format!("${number}")));
-    let mut statement = sqlx::query(AssertSqlSafe(sql)).persistent(false);
+    let mut statement = Statement::configured(sql.to_owned());
     for argument in &arguments[..named.unwrap_or_default()] {
         statement = statement.bind(*argument);
     }

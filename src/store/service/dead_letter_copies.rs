@@ -10,7 +10,8 @@ use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::{self, Admitted};
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{ExitStatus, Result};
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// The maximum number of dead letters per page.
 const MAX_PAGE_ROWS: i64 = 20_000;

@@ -18,7 +18,8 @@ use crate::domain::recovery_policy::recoveries;
 use crate::domain::signature::{ErrorSignature, exception_type, signature};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// Dead letters that died of the same error.
 #[derive(Clone, Debug)]

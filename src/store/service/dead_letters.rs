@@ -7,7 +7,7 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::filters::{self, FilterContext, on_dead_letters, on_inbox};
+use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::Admitted;
 use super::parts;
 use super::writes::rows;
@@ -19,7 +19,8 @@ use crate::domain::order::TimeOrder;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{Decoded, ReadTx, Statement, Unreadable, read_each, statement};
+use crate::store::postgres::read::{Decoded, ReadTx, Unreadable, read_each};
+use crate::store::postgres::statement::{Statement, statement};
 
 /// How many characters of the error text a list reads. This is enough for the error signature too.
 pub(in crate::store) const ERROR_TEXT: i32 = 4_000;
@@ -138,7 +139,7 @@ pub(super) enum Ids {
     Messages,
 }
 
-pub(super) fn by_id(ids: Vec<Uuid>, of: Ids) -> Statement<'static> {
+pub(super) fn by_id(ids: Vec<Uuid>, of: Ids) -> Statement {
     statement(sql!("service/dead_letters/by_id.sql")).bind(ids).bind(ERROR_TEXT).bind(of == Ids::Messages)
 }
 
@@ -203,7 +204,7 @@ pub async fn put_back_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
     }
-    let find = statement(on_inbox!(true, sql!("service/dead_letters/put_back.sql"))).bind(ids.to_vec());
+    let find = statement(sql!("service/dead_letters/put_back.sql")).bind(ids.to_vec());
     let found: Vec<PutBack> = tx.rows("look what became of the messages", find).await?;
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }

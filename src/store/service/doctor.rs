@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::on_outbox;
 use super::parts::{self, Part};
 use crate::domain::index_advice::{Index, RecommendedIndex, WANTED};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement, statement_up_to};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// The server and the session.
 #[derive(Clone, Debug, FromRow)]
@@ -168,10 +168,7 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     if !tx.capabilities().split_inbox() {
         return Ok(None);
     }
-    let find = statement(concat!(
-        sql!("service/shapes/stateless_inbox.sql"),
-        sql!("service/doctor/stateless_inbox.sql")
-    ));
+    let find = statement(sql!("service/doctor/stateless_inbox.sql"));
     tx.row("look for inbox rows without a state row", find).await.map(Some)
 }
 
@@ -182,8 +179,7 @@ pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
         return Ok(None);
     }
     let is_part = parts::narrow(tx, Part::Outbox).await;
-    let find =
-        statement_up_to(on_outbox!(sql!("service/doctor/unplaced_outbox.sql")), parts::cut(tx, Part::Outbox));
+    let find = statement(sql!("service/doctor/unplaced_outbox.sql")).up_to(parts::cut(tx, Part::Outbox));
     let found: OddRows = tx.row("look for outbox rows without a position", find).await?;
     Ok((found.count > 0 || !is_part).then_some(found))
 }

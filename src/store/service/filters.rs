@@ -16,7 +16,8 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::depth::Cut;
-use crate::store::postgres::read::{ReadTx, Statement, statement_up_to};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Sql, Statement, statement};
 
 /// Builds a statement on the filtered dead letters from one or more files. Its own parameters start at $18.
 macro_rules! on_dead_letters {
@@ -25,123 +26,27 @@ macro_rules! on_dead_letters {
     };
 }
 
-/// Builds a statement on `outbox_rows`, which presents any outbox in the newest shape.
-macro_rules! on_outbox {
-    ($($part:expr),+) => {
-        concat!("WITH ", sql!("service/shapes/outbox.sql"), $($part),+)
-    };
-}
+pub(in crate::store) use on_dead_letters;
 
-/// Like [`on_outbox`], for `perspective_rows`.
-macro_rules! on_perspective {
-    ($($part:expr),+) => {
-        concat!("WITH ", sql!("service/shapes/perspective.sql"), $($part),+)
-    };
-}
-
-/// Like [`on_inbox`], with `outbox_rows` and `perspective_rows` as well.
-macro_rules! on_work_tables {
-    ($split:expr, $($part:expr),+) => {
-        $crate::store::service::filters::on_inbox!(
-            $split, ",", sql!("service/shapes/outbox.sql"), ",", sql!("service/shapes/perspective.sql"), $($part),+
-        )
-    };
-}
-
-/// Builds a statement on `inbox_rows` and `inbox_states`, which present any inbox in the newest shape.
+/// Runs `sql` on the filtered rows of each work table, in one statement. Its own parameters start at $18.
 ///
-/// `$split` says whether inbox state has its own table. A statement with its own CTEs starts with a comma instead of
-/// `WITH`.
-macro_rules! on_inbox {
-    ($split:expr, $($part:expr),+) => {
-        match $split {
-            true => concat!(sql!("service/shapes/inbox_parted.sql"), $($part),+),
-            false => concat!(sql!("service/shapes/inbox_whole.sql"), $($part),+),
-        }
+/// The tables share a statement because each statement costs two round trips. Inbox rows without a state row get a
+/// separate branch, so they do not worsen the plan for the rest. They were never tried, so a filter that requires tries
+/// saves the time to parse that branch.
+pub(in crate::store) fn on_work_rows(tx: &ReadTx<'_>, filter: &WorkFilter, sql: &str) -> String {
+    let inboxes: &[&str] = match tx.capabilities().split_inbox() {
+        false => &["inbox_rows"],
+        true if filter.messages.attempts.least > Some(0) => &["stateful_inbox"],
+        true => &["stateful_inbox", "stateless_inbox"],
     };
+    let branch = |passing: &str| format!("({passing}{sql})");
+    let inbox =
+        |shape: &&str| branch(&sql!("service/work_rows/passing_inbox.sql").replace("inbox_rows", shape));
+    let mut branches = vec![branch(sql!("service/work_rows/passing_outbox.sql"))];
+    branches.extend(inboxes.iter().map(inbox));
+    branches.push(branch(sql!("service/work_rows/passing_perspective.sql")));
+    branches.join(" UNION ALL ")
 }
-
-/// Like [`on_inbox`], for `events`: the stored events with their bodies. `$apart` says whether bodies have their own
-/// table.
-macro_rules! on_events {
-    ($apart:expr, $($part:expr),+) => {
-        match $apart {
-            true => concat!(sql!("service/shapes/events_apart.sql"), $($part),+),
-            false => concat!(sql!("service/shapes/events_inline.sql"), $($part),+),
-        }
-    };
-}
-
-/// Builds a statement on `wh_dead_letters` that also works without that table. `$kept` says whether it exists.
-macro_rules! on_any_dead_letters {
-    ($kept:expr, $file:literal) => {
-        match $kept {
-            true => sql!($file),
-            false => concat!(sql!("service/shapes/no_dead_letters.sql"), sql!($file)),
-        }
-    };
-}
-
-/// Builds a statement on the filtered rows of all work tables. Its own parameters start at $18.
-///
-/// The tables share one statement because each statement costs two round trips. Inbox rows without a state row get a
-/// separate branch, so they do not worsen the plan for the rest.
-macro_rules! on_work_rows {
-    ($capabilities:expr, $file:literal) => {
-        on_work_rows!($capabilities, "", $file, "")
-    };
-    // If `$tried` says that the filter requires tries, no row without state can pass. Its branch is then not even parsed.
-    ($capabilities:expr, $file:literal, tried: $tried:expr) => {
-        match $tried && $capabilities.split_inbox() && $capabilities.event_bodies() {
-            true => on_work_rows!(@ "", $file, ["stateful_inbox"], "events_apart", ""),
-            false => on_work_rows!($capabilities, $file),
-        }
-    };
-    // `$around` ends by opening a subquery, which holds the rows of all three tables.
-    ($capabilities:expr, around $around:literal, $file:literal) => {
-        on_work_rows!($capabilities, sql!($around), $file, ") AS c")
-    };
-    ($capabilities:expr, $begin:expr, $file:literal, $end:literal) => {
-        match ($capabilities.split_inbox(), $capabilities.event_bodies()) {
-            (false, false) => on_work_rows!(@ $begin, $file, ["inbox_whole"], "events_inline", $end),
-            (false, true) => on_work_rows!(@ $begin, $file, ["inbox_whole"], "events_apart", $end),
-            (true, false) => {
-                on_work_rows!(@ $begin, $file, ["stateful_inbox", "stateless_inbox"], "events_inline", $end)
-            }
-            (true, true) => {
-                on_work_rows!(@ $begin, $file, ["stateful_inbox", "stateless_inbox"], "events_apart", $end)
-            }
-        }
-    };
-    (@ $begin:expr, $file:literal, [$($inbox:literal),+], $events:literal, $end:literal) => {
-        concat!(
-            $begin,
-            "(WITH ",
-            sql!("service/shapes/outbox.sql"),
-            sql!("service/work_rows/passing_outbox.sql"),
-            sql!($file),
-            $(
-                ") UNION ALL (",
-                include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/service/shapes/", $inbox, ".sql")),
-                sql!("service/work_rows/passing_inbox.sql"),
-                sql!($file),
-            )+
-            ") UNION ALL (",
-            include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/service/shapes/", $events, ".sql")),
-            ",",
-            sql!("service/shapes/perspective.sql"),
-            sql!("service/work_rows/passing_perspective.sql"),
-            sql!($file),
-            ")",
-            $end
-        )
-    };
-}
-
-pub(in crate::store) use {
-    on_any_dead_letters, on_dead_letters, on_events, on_inbox, on_outbox, on_perspective, on_work_rows,
-    on_work_tables,
-};
 
 /// The facts about the service that are needed to evaluate a dead letter filter.
 #[derive(Clone, Copy, Debug)]
@@ -173,7 +78,7 @@ pub(in crate::store) fn dead_letters(
     filter: &DeadLetterFilter,
     admitted: &Admitted,
     seen: FilterContext,
-) -> Statement<'static> {
+) -> Statement {
     messages(sql, &filter.messages, seen.now, seen.cut)
         .bind(any(filter.tables.iter().map(|table| table.wh_name()).collect()))
         .bind(any(filter.statuses.iter().map(|status| seen.number(*status)).collect()))
@@ -182,28 +87,28 @@ pub(in crate::store) fn dead_letters(
 }
 
 /// Like [`dead_letters`], with a filter that every dead letter passes.
-pub(super) fn unfiltered(sql: &'static str, tx: &ReadTx<'_>) -> Statement<'static> {
+pub(super) fn unfiltered(sql: &'static str, tx: &ReadTx<'_>) -> Statement {
     dead_letters(sql, &DeadLetterFilter::default(), &Admitted::ANY, FilterContext::by(tx))
 }
 
 /// Like [`dead_letters`], for work rows. `now` is the server's clock.
 pub(in crate::store) fn work_rows(
-    sql: &'static str,
+    sql: impl Into<Sql>,
     filter: &WorkFilter,
     admitted: &Admitted,
     now: Instant,
-) -> Statement<'static> {
+) -> Statement {
     work_rows_up_to(sql, filter, admitted, now, None)
 }
 
 /// Like [`work_rows`], but the scan of the outbox stops at `cut`.
 pub(super) fn work_rows_up_to(
-    sql: &'static str,
+    sql: impl Into<Sql>,
     filter: &WorkFilter,
     admitted: &Admitted,
     now: Instant,
     cut: Option<Cut>,
-) -> Statement<'static> {
+) -> Statement {
     messages(sql, &filter.messages, now, cut)
         .bind(any(filter.tables.iter().map(|table| table.wh_name()).collect()))
         .bind(likes(&filter.handlers))
@@ -217,13 +122,14 @@ pub(super) fn all_dead_letters(sql: &'static str, filter: &DeadLetterFilter) -> 
 }
 
 /// Like [`all_dead_letters`], for work rows filtered only by minimum attempts.
-pub(super) fn often_tried_work_rows(sql: &'static str, filter: &WorkFilter) -> Option<Inline> {
+pub(super) fn often_tried_work_rows(sql: impl Into<Sql>, filter: &WorkFilter) -> Option<Inline> {
     let least = filter.least_attempts_alone()?;
     Some(Inline::new(sql).nulls(7).int(least).nulls(9))
 }
 
-fn messages(sql: &'static str, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement<'static> {
-    statement_up_to(sql, cut)
+fn messages(sql: impl Into<Sql>, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement {
+    statement(sql)
+        .up_to(cut)
         .bind(any(filter.failure_reasons.iter().map(|reason| reason.as_i32()).collect()))
         .bind(likes(&filter.message_types))
         .bind(likes(&filter.destinations))

@@ -10,12 +10,12 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::filters::{on_events, on_inbox};
 use crate::domain::sought::{Document, SearchText, TextMatch};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// Builds the statement that searches the next batch of a place.
 macro_rules! having {
@@ -173,23 +173,17 @@ pub async fn search(
     sought: &SearchText,
     end: Clock,
 ) -> Result<SearchOutcome> {
-    let capabilities = tx.capabilities();
-    let (split, separate_bodies) = (capabilities.split_inbox(), capabilities.table("wh_event_body"));
     let (sql, scheduled) = match place {
-        Place::DeadLetters if !capabilities.dead_letters() => {
+        Place::DeadLetters if !tx.capabilities().dead_letters() => {
             return Ok(SearchOutcome { complete: true, ..SearchOutcome::default() });
         }
-        Place::DeadLetters => {
-            (on_events!(separate_bodies, having!("service/find/next_dead_letters.sql")), None)
-        }
+        Place::DeadLetters => (having!("service/find/next_dead_letters.sql"), None),
         Place::FailedOutbox => (having!("service/find/next_outbox.sql"), Some(true)),
         Place::Outbox => (having!("service/find/next_outbox.sql"), Some(false)),
-        Place::FailedInbox => (on_inbox!(split, having!("service/find/next_inbox.sql")), Some(true)),
-        Place::Inbox => (on_inbox!(split, having!("service/find/next_inbox.sql")), Some(false)),
-        Place::FailedProjections => {
-            (on_events!(separate_bodies, having!("service/find/next_projections.sql")), None)
-        }
-        Place::Events => (on_events!(separate_bodies, having!("service/find/next_events.sql")), None),
+        Place::FailedInbox => (having!("service/find/next_inbox.sql"), Some(true)),
+        Place::Inbox => (having!("service/find/next_inbox.sql"), Some(false)),
+        Place::FailedProjections => (having!("service/find/next_projections.sql"), None),
+        Place::Events => (having!("service/find/next_events.sql"), None),
     };
     let mut searched = SearchOutcome::default();
     let (mut before, mut portion) = (Uuid::max(), FIRST_BATCH);

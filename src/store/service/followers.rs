@@ -2,11 +2,11 @@
 
 use uuid::Uuid;
 
-use super::filters::on_outbox;
 use crate::domain::followers::QueuedRow;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, columns, statement};
+use crate::store::postgres::read::{ReadTx, columns};
+use crate::store::postgres::statement::statement;
 
 /// The maximum number of rows to read.
 const ROWS: i64 = 10_000;
@@ -22,10 +22,7 @@ pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<
     let find = match table {
         WorkTable::Outbox => {
             let grouped = tx.capabilities().grouped_rows_block();
-            statement(on_outbox!(sql!("service/followers/outbox.sql")))
-                .bind(of.to_vec())
-                .bind(ROWS)
-                .bind(grouped)
+            statement(sql!("service/followers/outbox.sql")).bind(of.to_vec()).bind(ROWS).bind(grouped)
         }
         WorkTable::Perspective => {
             statement(sql!("service/followers/perspective.sql")).bind(of.to_vec()).bind(ROWS)

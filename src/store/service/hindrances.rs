@@ -7,7 +7,6 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use super::filters::on_inbox;
 use super::work_rows::RowKey;
 use crate::domain::diagnosis::{HeldBack, PartitionOwner, Partitions, RowFacts};
 use crate::domain::tools::instant::Instant;
@@ -56,8 +55,7 @@ pub(super) fn held(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
 
 /// Asks who owns the partitions of rows; see [`add`].
 pub(super) fn owners(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
-    Inline::new(if maps(tx) { on_inbox!(true, sql!("service/streams/partition_owners.sql")) } else { "" })
-        .ids(ids)
+    Inline::new(if maps(tx) { sql!("service/streams/partition_owners.sql") } else { "" }).ids(ids)
 }
 
 #[derive(FromRow)]

@@ -15,7 +15,8 @@ use crate::domain::message;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
-use crate::store::postgres::read::{Decoded, ReadTx, statement};
+use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::statement::statement;
 
 /// Reads all dead letters of these messages, newest first. A dead letter id stands for its message. `whole_errors`
 /// includes the full error texts, which can be megabytes.

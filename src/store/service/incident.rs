@@ -2,11 +2,12 @@
 
 use sqlx::FromRow;
 
-use super::filters::{self, on_dead_letters, on_inbox, on_outbox, on_perspective};
+use super::filters::{self, on_dead_letters};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::window::{Series, Window};
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 #[derive(FromRow)]
 struct PeriodRow {
@@ -60,19 +61,15 @@ pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<Deaths> {
 
 /// The rows of a table that are unprocessed now, by when they were stored.
 pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> Result<Series> {
-    let split = tx.capabilities().split_inbox();
     let sql = match table {
         WorkTable::Outbox => {
-            on_outbox!(sql!("service/overview/rows_outbox.sql"), sql!("service/incident/backlog.sql"))
+            concat!(sql!("service/overview/rows_outbox.sql"), sql!("service/incident/backlog.sql"))
         }
         WorkTable::Inbox => {
-            on_inbox!(split, sql!("service/overview/rows_inbox.sql"), sql!("service/incident/backlog.sql"))
+            concat!(sql!("service/overview/rows_inbox.sql"), sql!("service/incident/backlog.sql"))
         }
         WorkTable::Perspective => {
-            on_perspective!(
-                sql!("service/overview/rows_perspective.sql"),
-                sql!("service/incident/backlog.sql")
-            )
+            concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/incident/backlog.sql"))
         }
     };
     let rows: Vec<PeriodRow> = tx.rows("count the backlog", statement(sql).bind(edges(window))).await?;

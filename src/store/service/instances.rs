@@ -10,7 +10,8 @@ use crate::domain::diagnosis::InstanceFacts;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::failure::RULE;
-use crate::store::postgres::read::{ReadTx, columns, read, statement};
+use crate::store::postgres::read::{ReadTx, columns, read};
+use crate::store::postgres::statement::statement;
 
 columns!(InstanceFacts {
     instance_id,

@@ -10,7 +10,6 @@ use uuid::Uuid;
 
 use super::capabilities::Capabilities;
 use super::configured::{self, ConfiguredQuery};
-use super::filters::{on_inbox, on_outbox};
 use super::{service_settings, streams};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::invariant::{BuiltIn, Invariant, Query, Violation, merged, violations};
@@ -18,7 +17,8 @@ use crate::domain::message;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::batch::Inline;
-use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
 
 /// The maximum number of rows read per query. Nothing is known about rows beyond it.
 const MAX_ROWS: i64 = 10_000;
@@ -105,55 +105,41 @@ struct ViolationScan {
 }
 
 async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
-    let split = tx.capabilities().split_inbox();
     let one = |sql: &'static str| statement(sql).bind(MAX_ROWS);
     match built_in {
         BuiltIn::InboxWithoutState => {
-            found(
-                tx,
-                one(concat!(
-                    sql!("service/shapes/stateless_inbox.sql"),
-                    sql!("service/invariants/inbox_without_state.sql")
-                )),
-            )
-            .await
+            found(tx, one(sql!("service/invariants/inbox_without_state.sql"))).await
         }
         BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
         BuiltIn::DeadLetterInTwoPlaces => found(tx, one(sql!("service/invariants/in_two_places.sql"))).await,
         BuiltIn::LeaseOfGoneInstance => {
             let held = streams::circumstances(tx).await?.instances_needing_no_operator();
-            let sql =
-                on_inbox!(split, sql!("service/shapes/work.sql"), sql!("service/invariants/leases.sql"));
-            found(tx, one(sql).bind(held)).await
+            found(tx, one(sql!("service/invariants/leases.sql")).bind(held)).await
         }
         BuiltIn::PerspectiveEventWithoutEvent => {
             found(tx, one(sql!("service/invariants/perspective_event_without_event.sql"))).await
         }
         BuiltIn::ParkedPastUntil => {
             let service = tx.capabilities().service.clone();
-            let sql =
-                on_inbox!(split, sql!("service/shapes/work.sql"), sql!("service/invariants/parked.sql"));
-            found(tx, one(sql).bind(service)).await
+            found(tx, one(sql!("service/invariants/parked.sql")).bind(service)).await
         }
         BuiltIn::TwoUnrecoveredIncarnations => {
             found(tx, one(sql!("service/invariants/two_incarnations.sql"))).await
         }
         BuiltIn::PastCapWithoutError => {
-            let sql =
-                on_inbox!(split, sql!("service/shapes/work.sql"), sql!("service/invariants/past_cap.sql"));
-            found(tx, one(sql).bind(DEFAULT_MAX_ATTEMPTS)).await
+            found(tx, one(sql!("service/invariants/past_cap.sql")).bind(DEFAULT_MAX_ATTEMPTS)).await
         }
         BuiltIn::StreamBlockedForEver => blocked_for_ever(tx).await,
         BuiltIn::InboxAboutToBeDeleted => {
             let retention = service_settings::stuck_inbox_retention(tx).await?;
             let before = tx.now().saturating_sub(retention.saturating_sub(MARGIN.min(retention / 4)));
-            let sql = on_inbox!(split, sql!("service/invariants/deletion.sql"));
-            found(tx, one(sql).bind(before).bind(retention.as_secs_f64())).await
+            found(tx, one(sql!("service/invariants/deletion.sql")).bind(before).bind(retention.as_secs_f64()))
+                .await
         }
     }
 }
 
-async fn found(tx: &mut ReadTx<'_>, statement: Statement<'_>) -> Result<ViolationScan> {
+async fn found(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationScan> {
     let rows: Vec<ViolationRow> = tx.rows(DOING, statement).await?;
     Ok(ViolationScan { read: rows.len(), violations: rows.into_iter().map(Violation::from).collect() })
 }
@@ -168,8 +154,7 @@ struct Parked {
 /// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.
 async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let grouped = tx.capabilities().grouped_rows_block();
-    let find =
-        statement(on_outbox!(sql!("service/invariants/blocked_for_ever.sql"))).bind(MAX_ROWS).bind(grouped);
+    let find = statement(sql!("service/invariants/blocked_for_ever.sql")).bind(MAX_ROWS).bind(grouped);
     let parked: Vec<Parked> = tx.rows(DOING, find).await?;
     let read = parked.len();
     let once = parked.into_iter().filter(|row| message::at_most_once(&row.metadata.0).is_some());

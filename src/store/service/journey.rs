@@ -7,14 +7,14 @@ use serde_json::Value;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::filters::on_events;
 use super::{incarnations, work_rows};
 use crate::domain::correlation::Correlation;
 use crate::domain::journey::{Event, Evidence};
 use crate::domain::tools::instant::Instant;
 use crate::domain::trace::MessageTrace;
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx, Statement, columns, statement};
+use crate::store::postgres::read::{Decoded, ReadTx, columns};
+use crate::store::postgres::statement::{Statement, statement};
 
 /// How far before and after a message to search, in seconds. The range widens in steps, so that a busy service still
 /// yields the nearest messages.
@@ -39,11 +39,9 @@ pub struct Related {
     pub reach: u64,
 }
 
-fn headers(tx: &ReadTx<'_>, place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement<'static> {
+fn headers(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
     let sql = match place {
-        Place::Messages => {
-            on_events!(tx.capabilities().table("wh_event_body"), sql!("service/journey/messages.sql"))
-        }
+        Place::Messages => sql!("service/journey/messages.sql"),
         Place::DeadLetters => sql!("service/journey/dead_letters.sql"),
     };
     let quoted = Value::from(text).to_string();
@@ -57,7 +55,7 @@ pub async fn correlation(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Op
     let dead = dead.map(|row| (Place::DeadLetters, row.letter.dead_letter_id));
     let mut found = Vec::new();
     for (place, id) in [(Place::Messages, id)].into_iter().chain(dead) {
-        let find = headers(tx, place, [id, id], "");
+        let find = headers(place, [id, id], "");
         let rows: Vec<Headers> = tx.rows("read the correlation", find).await?;
         found.extend(rows.iter().flat_map(|(_, headers)| Correlation::all_in(&headers.0)));
     }
@@ -83,8 +81,7 @@ pub async fn related(
             break;
         }
         let millis = reach as i64 * 1_000;
-        let find =
-            headers(tx, place, [around - millis, around + millis + 1].map(first_id_at), &correlation.id);
+        let find = headers(place, [around - millis, around + millis + 1].map(first_id_at), &correlation.id);
         let Some(rows) = tx.rows_within::<Headers>(Some(left), "search for the correlation", find).await?
         else {
             break;

@@ -24,7 +24,8 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
-use crate::store::postgres::read::{ReadTx, Statement, read, statement};
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
 
 /// How many messages to look up per query for earlier deaths.
 const BATCH_SIZE: usize = 2_000;
@@ -202,13 +203,15 @@ pub(in crate::store) async fn dead_letters(
 pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter) -> Result<Admitted> {
     let now = tx.now();
     let cut = parts::cut(tx, Part::Outbox);
+    let [all, which, once] = [
+        sql!("service/judged/work_rows.sql"),
+        sql!("service/judged/which_work_rows.sql"),
+        sql!("service/judged/once_work_rows.sql"),
+    ]
+    .map(|sql| on_work_rows(tx, filter, sql));
     let cases = |sql, keys: Admitted| filters::work_rows_up_to(sql, filter, &keys, now, cut);
-    let all = cases(on_work_rows!(tx.capabilities(), "service/judged/work_rows.sql"), Admitted::ANY);
-    let [which, once] = [
-        on_work_rows!(tx.capabilities(), "service/judged/which_work_rows.sql"),
-        on_work_rows!(tx.capabilities(), "service/judged/once_work_rows.sql"),
-    ];
-    let (which, once) = (|keys| cases(which, keys), cases(once, Admitted::ANY));
+    let (all, once) = (cases(all, Admitted::ANY), cases(once, Admitted::ANY));
+    let which = |keys| cases(which, keys);
     let asked = CaseRequest { filter: &filter.messages, counts: false };
     let found = judged(tx, asked, false, all, (which, once)).await?;
     Ok(found.admitted(&filter.messages))
@@ -218,8 +221,8 @@ async fn judged(
     tx: &mut ReadTx<'_>,
     asked: CaseRequest<'_>,
     dead: bool,
-    all: Statement<'static>,
-    (which, once): (impl FnOnce(Admitted) -> Statement<'static>, Statement<'static>),
+    all: Statement,
+    (which, once): (impl FnOnce(Admitted) -> Statement, Statement),
 ) -> Result<JudgedCases> {
     let mut found = JudgedCases::default();
     if !asked.filter.is_judged() && !asked.counts {

@@ -13,7 +13,8 @@ use crate::domain::tools::ids::parse_uuid;
 use crate::domain::trace::{Cursor, MessageTrace, Schedule};
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx, columns, read_each, statement};
+use crate::store::postgres::read::{Decoded, ReadTx, columns, read_each};
+use crate::store::postgres::statement::statement;
 
 /// Follows an id (of a message, a work row of a projection, an event or a dead letter) through the service.
 pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
@@ -38,7 +39,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let [event, deduplication, receptors, runs, unsearched] = other_tables::ask(tx, &[id, id]);
     let questions = [
         incarnations::ask(tx, &[id]),
-        work_rows::ask(tx, &[id]),
+        work_rows::ask(&[id]),
         other_tables::ask_changed(tx, id),
         event,
         deduplication,

@@ -36,6 +36,7 @@ pub mod replay_facts;
 pub mod replay_owners;
 pub mod sagas;
 pub mod service_settings;
+pub mod shapes;
 pub mod streams;
 pub mod tenants;
 pub mod vitals;

@@ -13,8 +13,9 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{read, statement};
+use crate::store::postgres::read::read;
 use crate::store::postgres::session::Limits;
+use crate::store::postgres::statement::statement;
 
 /// Wakes instances that look for due dead letters.
 pub const DEAD_LETTER: &str = "deadletter";

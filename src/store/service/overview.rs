@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use sqlx::FromRow;
 
-use super::filters::{on_inbox, on_outbox, on_perspective};
 use super::parts::{self, Part};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
@@ -58,20 +57,16 @@ pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
 
 /// The statements of [`states`].
 pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Inline; 3] {
-    let split = tx.capabilities().split_inbox();
     let count = |table: WorkTable| {
         let sql = match table {
             WorkTable::Outbox => {
-                on_outbox!(sql!("service/overview/rows_outbox.sql"), sql!("service/overview/counts.sql"))
+                concat!(sql!("service/overview/rows_outbox.sql"), sql!("service/overview/counts.sql"))
             }
             WorkTable::Inbox => {
-                on_inbox!(split, sql!("service/overview/rows_inbox.sql"), sql!("service/overview/counts.sql"))
+                concat!(sql!("service/overview/rows_inbox.sql"), sql!("service/overview/counts.sql"))
             }
             WorkTable::Perspective => {
-                on_perspective!(
-                    sql!("service/overview/rows_perspective.sql"),
-                    sql!("service/overview/counts.sql")
-                )
+                concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/overview/counts.sql"))
             }
         };
         Inline::new(sql)

@@ -63,12 +63,9 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Candidate>> {
     let by_attempts = candidates.order == CandidateOrder::Attempts;
-    let sql = if by_attempts {
-        let tried = candidates.filter.messages.attempts.least > Some(0);
-        on_work_rows!(tx.capabilities(), "service/poison/list.sql", tried: tried)
-    } else {
-        on_work_rows!(tx.capabilities(), "service/poison/list_by_time.sql")
-    };
+    let sql =
+        if by_attempts { sql!("service/poison/list.sql") } else { sql!("service/poison/list_by_time.sql") };
+    let sql = on_work_rows(tx, candidates.filter, sql);
     let doing = "list the poison candidates";
     let Candidates { filter, order, .. } = candidates;
     let end = if order == CandidateOrder::Newest { TimeOrder::Newest } else { TimeOrder::Oldest };
@@ -82,7 +79,7 @@ pub async fn list(
         && !candidates.judged
         && after.is_none()
         && let Ok(limit) = i32::try_from(limit)
-        && let Some(first) = filters::often_tried_work_rows(sql, candidates.filter)
+        && let Some(first) = filters::often_tried_work_rows(sql.clone(), candidates.filter)
     {
         let [rows] = tx.batch(doing, [first.up_to(cut).nulls(3).int(limit).int(ERROR_TEXT)]).await?;
         return read_keyed(doing, "message_id", &rows);
@@ -177,7 +174,7 @@ pub async fn count(
     by: CountBy,
     mut take: impl FnMut(Counted),
 ) -> Result<()> {
-    let sql = on_work_rows!(tx.capabilities(), "service/poison/histogram.sql");
+    let sql = on_work_rows(tx, filter, sql!("service/poison/histogram.sql"));
     let cut = narrow(tx, filter, Part::Failed, TimeOrder::Oldest).await;
     let admitted = judged::work_rows(tx, filter).await?;
     let count = filters::work_rows_up_to(sql, filter, &admitted, tx.now(), cut)

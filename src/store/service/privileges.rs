@@ -9,7 +9,8 @@ use super::campaigns::RELEASE;
 use crate::error::Result;
 use crate::store::postgres::failure::RULE;
 use crate::store::postgres::names::quoted;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// A privilege that a verb needs on an existing object.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]

@@ -7,7 +7,6 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{on_events, on_outbox};
 use super::instances;
 use super::replay_owners::{ReplayCandidates, with_records};
 use crate::domain::dead_letter::DeadLetter;
@@ -20,7 +19,8 @@ use crate::domain::replay::placement::Neighbours;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx, statement};
+use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::statement::statement;
 
 /// How many recent rows per table are sampled to learn what is usual for a message type.
 const SAMPLE: i64 = 5_000;
@@ -137,8 +137,8 @@ async fn bodies(
     if lacking.is_empty() {
         return Ok(());
     }
-    let ask = statement(on_events!(tx.capabilities().event_bodies(), sql!("service/replay/event_body.sql")))
-        .bind(lacking.keys().copied().collect::<Vec<_>>());
+    let ask =
+        statement(sql!("service/replay/event_body.sql")).bind(lacking.keys().copied().collect::<Vec<_>>());
     for event in tx.ids::<Vec<_>>("look for the bodies", ask).await? {
         if let Some(known) = lacking.get(&event).and_then(|id| details.get_mut(id)) {
             known.body = Body::InEventStore;
@@ -215,7 +215,7 @@ pub async fn surroundings(
     if !outbox.is_empty() {
         let streams: BTreeSet<Uuid> = outbox.iter().filter_map(|letter| letter.stream_id).collect();
         let scan = !tx.capabilities().outbox_stream_index();
-        let ask = statement(on_outbox!(sql!("service/replay/outbox_neighbours.sql")))
+        let ask = statement(sql!("service/replay/outbox_neighbours.sql"))
             .bind(ids(&outbox))
             .bind(live.clone())
             .bind(scan)

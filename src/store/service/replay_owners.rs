@@ -13,7 +13,8 @@ use crate::domain::replay::ownership::Evidence;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// Builds a statement that reads our record if it exists. A preview may run before `migrate run`.
 macro_rules! with_records {

@@ -6,7 +6,7 @@ pub mod messages;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use sqlx::{AssertSqlSafe, FromRow};
+use sqlx::FromRow;
 
 use super::configured::{self, ConfiguredQuery, within};
 use crate::domain::saga::call::Answer;
@@ -16,6 +16,7 @@ use crate::domain::saga::{Definition, Row, Saga};
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::Statement;
 
 /// Streams every saga of a definition to `take`, in query order. A missing `saga_id` column is a configuration error.
 pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl FnMut(Saga)) -> Result<()> {
@@ -139,7 +140,7 @@ async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String
         name: String,
     }
     let sql = within(sql!("service/sagas/id_type.sql"), query);
-    Ok(tx.row::<Type>(doing, sqlx::query(AssertSqlSafe(sql)).persistent(false)).await?.name)
+    Ok(tx.row::<Type>(doing, Statement::configured(sql)).await?.name)
 }
 
 /// Returns the SQL that matches ids against a column of this type, and a test for ids that are valid for the type.

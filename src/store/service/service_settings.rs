@@ -5,7 +5,8 @@ use std::time::Duration;
 use sqlx::FromRow;
 
 use crate::error::{Error, Result};
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 const DAY: u64 = 86_400;
 const INBOX_RETENTION: &str = "stuck_inbox_retention_days";

@@ -22,7 +22,6 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use super::filters::{on_any_dead_letters, on_inbox, on_outbox};
 use super::writes::promotion;
 use super::{hindrances, instances};
 use crate::domain::diagnosis::{Circumstances, Counts, InstanceFacts, Lane, LaneFacts, Promotion, RowFacts};
@@ -132,25 +131,21 @@ const LOOKING: &str = "look at the stream";
 /// The first batch of queries: the stream's summary, and each table's lanes as far as indexes find them.
 fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Inline; 4] {
     let capabilities = tx.capabilities();
-    let known = on_any_dead_letters!(capabilities.dead_letters(), "service/streams/known.sql");
+    let known = sql!("service/streams/known.sql");
     let grouped = capabilities.grouped_rows_block();
     let outbox = if capabilities.outbox_stream_index() {
-        by_stream(on_outbox!(sql!("service/streams/outbox_lane.sql")), stream).flag(false).flag(grouped)
+        by_stream(sql!("service/streams/outbox_lane.sql"), stream).flag(false).flag(grouped)
     } else {
-        by_stream(on_outbox!(sql!("service/streams/outbox_scheduled.sql")), stream).flag(grouped)
+        by_stream(sql!("service/streams/outbox_scheduled.sql"), stream).flag(grouped)
     };
     let inbox = match capabilities.split_inbox() {
-        true => inbox_lane(true),
-        false => on_inbox!(false, sql!("service/streams/inbox_scheduled.sql")),
+        true => sql!("service/streams/inbox_lane.sql"),
+        false => sql!("service/streams/inbox_scheduled.sql"),
     };
     let perspective = sql!("service/streams/perspective_lanes.sql");
     let [known, inbox, perspective] =
         [known, inbox, perspective].map(|sql| by_stream(sql, stream).flag(false));
     [known, outbox, inbox, perspective]
-}
-
-const fn inbox_lane(split: bool) -> &'static str {
-    on_inbox!(split, sql!("service/streams/inbox_lane.sql"))
 }
 
 impl FirstBatch {
@@ -213,7 +208,7 @@ const STARVING: &str = "look for what keeps the inbox from being claimed";
 /// Asks for inbox rows that keep others from being claimed. This only happens in a split inbox (facts §4).
 fn starving_rows(tx: &ReadTx<'_>) -> Inline {
     let matters = tx.capabilities().split_inbox();
-    Inline::new(if matters { on_inbox!(true, sql!("service/streams/starving_inbox.sql")) } else { "" })
+    Inline::new(if matters { sql!("service/streams/starving_inbox.sql") } else { "" })
 }
 
 fn around(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {
@@ -257,13 +252,13 @@ async fn examine_stream(
     if !tx.capabilities().outbox_stream_index() {
         scans.push((
             WorkTable::Outbox,
-            by_stream(on_outbox!(sql!("service/streams/outbox_lane.sql")), stream)
+            by_stream(sql!("service/streams/outbox_lane.sql"), stream)
                 .flag(true)
                 .flag(tx.capabilities().grouped_rows_block()),
         ));
     }
     if !split || look.known.large_inbox && search.asked {
-        scans.push((WorkTable::Inbox, by_stream(inbox_lane(split), stream).flag(true)));
+        scans.push((WorkTable::Inbox, by_stream(sql!("service/streams/inbox_lane.sql"), stream).flag(true)));
     } else if look.known.large_inbox {
         examined.gaps.push("inbox rows without a wh_inbox_state row were not searched, for no index finds them; `--scan-limit` searches".to_owned());
     }

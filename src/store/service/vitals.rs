@@ -3,7 +3,8 @@
 use sqlx::FromRow;
 
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// The cumulative inserts and deletes of a table.
 #[derive(Clone, Debug, FromRow)]

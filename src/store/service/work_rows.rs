@@ -7,7 +7,6 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::filters::on_work_tables;
 use super::writes::rows;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::message;
@@ -17,13 +16,14 @@ use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{Decoded, ReadTx, statement};
+use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::statement::statement;
 
 /// Reads work rows by id from all three tables. An id may be in two of them (facts §6.24).
 ///
 /// Unreadable rows become placeholders, so that one bad row does not prevent changes to the others.
 pub async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<(RowKey, Decoded<WorkRow>)>> {
-    let find = statement(by_id_sql(tx)).bind(ids.to_vec());
+    let find = statement(sql!("service/work_rows/by_id.sql")).bind(ids.to_vec());
     tx.keyed(FIND, "message_id", find).await
 }
 
@@ -43,12 +43,8 @@ impl FromRow<'_, PgRow> for RowKey {
 pub(super) const FIND: &str = "find the work rows";
 
 /// The query behind [`by_id`], for batching.
-pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
-    Inline::new(by_id_sql(tx)).ids(ids)
-}
-
-fn by_id_sql(tx: &ReadTx<'_>) -> &'static str {
-    on_work_tables!(tx.capabilities().split_inbox(), sql!("service/work_rows/by_id.sql"))
+pub(in crate::store) fn ask(ids: &[Uuid]) -> Inline {
+    Inline::new(sql!("service/work_rows/by_id.sql")).ids(ids)
 }
 
 /// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to the lock timeout;

@@ -125,6 +125,14 @@ async fn a_configured_query_is_read_only_and_has_its_own_timeout() {
 }
 
 #[tokio::test]
+async fn a_configured_query_may_read_tables_that_are_named_like_our_shapes() {
+    let db = database().await;
+    db.execute("CREATE TABLE orders_svc.events AS SELECT 'mine' AS saga_id").await;
+    let config = "[saga.a]\nquery = 'SELECT e.saga_id FROM events AS e'";
+    assert_eq!(ids(&rows(&saga_with(&db, config, &["list", "-o", "json"]).expect_status(0))), ["mine"]);
+}
+
+#[tokio::test]
 async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
     let db = database().await;
     let output = saga_with(&db, "", &["list"]).expect_status(78);

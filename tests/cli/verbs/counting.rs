@@ -21,8 +21,9 @@ async fn slow_operator(db: &TestDatabase, table: WorkTable) -> String {
     let (role, url) = db.create_role().await;
     let grants = Whizbang::new(db).args(["migrate", "grants", "--role", &role]).run().expect_status(0);
     db.execute(&grants.stdout).await;
+    // The function is volatile on purpose: a look-up by id must use its index under such a policy too.
     db.execute(&format!(
-        "CREATE OR REPLACE FUNCTION public.see_slowly(int) RETURNS boolean STABLE LANGUAGE plpgsql COST 10000
+        "CREATE OR REPLACE FUNCTION public.see_slowly(int) RETURNS boolean VOLATILE LANGUAGE plpgsql COST 10000
          AS $$ BEGIN PERFORM pg_catalog.pg_sleep(0.04); RETURN true; END $$;
          ALTER TABLE {name} ENABLE ROW LEVEL SECURITY;
          CREATE POLICY slow_{role} ON {name} TO {role} USING (public.see_slowly(status))",

@@ -8,10 +8,10 @@ use uuid::Uuid;
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::error::Result;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
+use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters::ERROR_TEXT;
-use crate::store::service::filters::on_inbox;
 
 #[derive(FromRow)]
 struct Candidate {
@@ -77,8 +77,7 @@ struct Waiting {
 
 /// The largest number of due rows in any one work table, capped at `limit`.
 pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
-    let split = tx.capabilities().split_inbox();
-    let count = statement(on_inbox!(split, sql!("record/bulk/waiting.sql"))).bind(limit);
+    let count = statement(sql!("record/bulk/waiting.sql")).bind(limit);
     let counted: Waiting = tx.row("count what waits", count).await?;
     Ok(counted.waiting)
 }

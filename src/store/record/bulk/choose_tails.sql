@@ -3,10 +3,10 @@
 -- head exists. Inbox rows block nothing, so they have no followers.
 -- $1 operation  $2 the heads  $3 work tables (null: all)
 WITH outbox AS MATERIALIZED (
-    SELECT w.message_id, w.stream_id, w.created_at FROM wh_outbox AS w
+    SELECT w.message_id, w.stream_id, w.created_at FROM outbox_rows AS w
     WHERE w.message_id = ANY ($2) AND w.processed_at IS NULL AND ($3::text[] IS NULL OR 'wh_outbox' = ANY ($3))
 ), perspective AS MATERIALIZED (
-    SELECT w.event_work_id, w.stream_id, w.perspective_name, w.event_id FROM wh_perspective_events AS w
+    SELECT w.event_work_id, w.stream_id, w.perspective_name, w.event_id FROM perspective_rows AS w
     WHERE w.event_work_id = ANY ($2) AND w.processed_at IS NULL
       AND ($3::text[] IS NULL OR 'wh_perspective_events' = ANY ($3))
 )
@@ -19,7 +19,7 @@ FROM (
     UNION
     SELECT 'wh_outbox', w.stream_id, '', w.created_at, w.message_id, w.message_id
     FROM outbox AS h
-    JOIN wh_outbox AS w ON w.stream_id = h.stream_id AND (w.created_at, w.message_id) > (h.created_at, h.message_id)
+    JOIN outbox_rows AS w ON w.stream_id = h.stream_id AND (w.created_at, w.message_id) > (h.created_at, h.message_id)
     WHERE w.processed_at IS NULL
     UNION
     SELECT 'wh_perspective_events', h.stream_id, h.perspective_name::text, '-infinity', h.event_id, h.event_work_id
@@ -27,11 +27,11 @@ FROM (
     UNION
     SELECT 'wh_perspective_events', w.stream_id, w.perspective_name::text, '-infinity', w.event_id, w.event_work_id
     FROM perspective AS h
-    JOIN wh_perspective_events AS w
+    JOIN perspective_rows AS w
       ON w.stream_id = h.stream_id AND w.perspective_name = h.perspective_name AND w.event_id > h.event_id
     WHERE w.processed_at IS NULL
     UNION
     SELECT 'wh_inbox', w.stream_id, '', w.received_at, w.message_id, w.message_id
-    FROM wh_inbox AS w
+    FROM inbox_rows AS w
     WHERE w.message_id = ANY ($2) AND ($3::text[] IS NULL OR 'wh_inbox' = ANY ($3))
 ) AS t

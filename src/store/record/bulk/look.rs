@@ -10,7 +10,8 @@ use crate::domain::signature::{ErrorSignature, normalized, signature};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::dead_letters::ERROR_TEXT;
 use crate::store::service::filters::{self, on_dead_letters, on_work_rows};
 use crate::store::service::judged::{self, Admitted};
@@ -96,7 +97,7 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSum
     let look = match members {
         Members::WorkRows(_) | Members::Quarantined(_) | Members::Tails(..) => {
             let any = WorkFilter::default();
-            let sql = on_work_rows!(tx.capabilities(), "record/bulk/members_work_rows.sql");
+            let sql = on_work_rows(tx, &any, sql!("record/bulk/members_work_rows.sql"));
             filters::work_rows(sql, &any, &Admitted::ANY, tx.now())
         }
         _ if !tx.capabilities().dead_letters() => return Ok(MemberSummary::default()),
@@ -145,7 +146,7 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
         Members::Finished(filter) => (filter, None, true),
         Members::WorkRows(filter) => {
             let admitted = judged::work_rows(tx, filter).await?;
-            let sql = on_work_rows!(tx.capabilities(), "record/bulk/look_work_rows.sql");
+            let sql = on_work_rows(tx, filter, sql!("record/bulk/look_work_rows.sql"));
             return counted(tx, filters::work_rows(sql, filter, &admitted, tx.now())).await.map(Some);
         }
         Members::Ids(_)
@@ -168,7 +169,7 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
     counted(tx, look).await.map(Some)
 }
 
-async fn counted(tx: &mut ReadTx<'_>, look: Statement<'_>) -> Result<Kinds> {
+async fn counted(tx: &mut ReadTx<'_>, look: Statement) -> Result<Kinds> {
     let groups: Vec<MemberGroup> = tx.rows("count what passes the filter", look).await?;
     Ok(groups.into_iter().map(|MemberGroup { kind, span }| (kind, span)).collect())
 }

@@ -12,5 +12,5 @@ SELECT $1,
        ) - 1,
        given.id, coalesce(o.stream_id, p.stream_id)
 FROM given
-LEFT JOIN wh_outbox AS o ON o.message_id = given.id
-LEFT JOIN wh_perspective_events AS p ON p.event_work_id = given.id
+LEFT JOIN outbox_rows AS o ON o.message_id = given.id
+LEFT JOIN perspective_rows AS p ON p.event_work_id = given.id

@@ -9,8 +9,9 @@ use uuid::Uuid;
 use super::{Attribution, append_audit};
 use crate::error::Result;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
+use crate::store::postgres::statement::statement;
 use crate::store::service::writes::dispositions::Entry;
 use crate::store::service::writes::reservations;
 

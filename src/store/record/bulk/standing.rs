@@ -8,7 +8,8 @@ use super::super::operations::Totals;
 use crate::domain::change::{Action, Tally};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Tally>> {
     let totals = statement(sql!("record/bulk/totals.sql")).bind(operation);

@@ -11,7 +11,7 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::statement;
+use crate::store::postgres::statement::statement;
 use crate::store::service::instances;
 use crate::store::service::writes::promotion;
 

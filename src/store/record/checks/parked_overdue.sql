@@ -1,9 +1,8 @@
 -- needs: whizbang_operator, wh_outbox, wh_perspective_events
--- with: service/shapes/inbox_*.sql
 -- Rows that we parked, that have been due for at least a minute, and that nothing has claimed or rescheduled. A claim
 -- may take up to a minute.
 -- $1 service
-, parked AS (
+WITH parked AS (
     SELECT DISTINCT i.source_table, i.message_id, (i.after ->> 'scheduled_for')::timestamptz AS until
     FROM whizbang_operator.operations AS o
     JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
@@ -12,7 +11,7 @@
 ), overdue AS (
     SELECT p.message_id, p.until
     FROM parked AS p
-    JOIN wh_outbox AS w ON w.message_id = p.message_id
+    JOIN outbox_rows AS w ON w.message_id = p.message_id
     WHERE p.source_table = 'outbox'
       AND w.scheduled_for = p.until AND w.instance_id IS NULL AND w.processed_at IS NULL
     UNION ALL
@@ -24,7 +23,7 @@
     UNION ALL
     SELECT p.message_id, p.until
     FROM parked AS p
-    JOIN wh_perspective_events AS w ON w.event_work_id = p.message_id
+    JOIN perspective_rows AS w ON w.event_work_id = p.message_id
     WHERE p.source_table = 'perspective'
       AND w.scheduled_for = p.until AND w.instance_id IS NULL AND w.processed_at IS NULL
 )

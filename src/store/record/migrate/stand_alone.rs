@@ -8,7 +8,8 @@ use super::Status;
 use crate::domain::change::{ItemResult, Outcome};
 use crate::domain::printed::command;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 use crate::store::service::instances;
 use crate::store::service::whizbang_schema::Shape;
 

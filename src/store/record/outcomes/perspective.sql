@@ -5,7 +5,7 @@ SELECT i.ordinal, w.event_work_id IS NOT NULL AND w.processed_at IS NULL AS wait
        (w.status & 32768) = 32768 AS failed, w.attempts AS attempts, left(w.error, $3) AS error, past.cursor IS NOT NULL AS evident
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
-LEFT JOIN wh_perspective_events AS w ON w.event_work_id = i.message_id
+LEFT JOIN perspective_rows AS w ON w.event_work_id = i.message_id
 CROSS JOIN LATERAL (SELECT coalesce(i.before -> 'envelope' ->> 'event_id', i.before ->> 'event_id')) AS named (id)
 LEFT JOIN LATERAL (
     -- The cursor has reached the event since the operation began, and no rewind is pending.

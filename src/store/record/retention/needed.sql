@@ -1,5 +1,4 @@
--- needs: wh_outbox, wh_inbox, wh_perspective_events, wh_dead_letters, whizbang_operator
--- also with: service/shapes/no_dead_letters.sql
+-- needs: wh_outbox, wh_inbox, wh_perspective_events, whizbang_operator
 -- Items whose images an unpark, replay or undo may still need, because their messages are in a work table or are dead
 -- and unrecovered.
 -- $1 operations  $2 their chunks (one entry per part in both)
@@ -17,11 +16,11 @@ CROSS JOIN LATERAL (
 ) AS message
 WHERE (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
   AND coalesce(
-      (SELECT true FROM wh_outbox AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
-      (SELECT true FROM wh_inbox AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
-      (SELECT true FROM wh_perspective_events AS w WHERE w.event_work_id = i.message_id LIMIT 1),
-      (SELECT true FROM wh_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id AND d.recovered_at IS NULL),
-      (SELECT true FROM wh_dead_letters AS d
+      (SELECT true FROM outbox_rows AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
+      (SELECT true FROM inbox_rows AS w WHERE w.message_id = ANY (message.ids) LIMIT 1),
+      (SELECT true FROM perspective_rows AS w WHERE w.event_work_id = i.message_id LIMIT 1),
+      (SELECT true FROM any_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id AND d.recovered_at IS NULL),
+      (SELECT true FROM any_dead_letters AS d
        WHERE d.source_table IN ('wh_outbox', 'wh_inbox', 'wh_perspective_events', 'broker')
          AND d.source_id = i.message_id AND d.recovered_at IS NULL
        LIMIT 1)

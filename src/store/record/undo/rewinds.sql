@@ -6,6 +6,6 @@ FROM unnest($2::int[]) AS item (ordinal)
 CROSS JOIN LATERAL (
     SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0
 ) AS i
-JOIN wh_perspective_events AS w ON w.event_work_id = i.message_id
+JOIN perspective_rows AS w ON w.event_work_id = i.message_id
 JOIN wh_perspective_cursors AS c ON c.stream_id = w.stream_id AND c.perspective_name = w.perspective_name
 WHERE c.status & 32 <> 0 AND c.rewind_trigger_event_id = w.event_id

@@ -1,6 +1,4 @@
 -- needs: wh_outbox, wh_perspective_events
--- with: service/shapes/inbox_*.sql
--- shapes: service/shapes/outbox.sql, service/shapes/perspective.sql
 -- Counts unprocessed rows scheduled for later, by table, reason and time left. A wait counts as back-off if the row
 -- failed and the back-off rule puts that failure in the past (facts §3.2).
 -- $1 delay in seconds after each number of tries, from 0 on; the last entry applies to all higher counts

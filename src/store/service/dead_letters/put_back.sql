@@ -1,5 +1,4 @@
 -- needs: wh_dead_letters, wh_outbox.recovered_from_dead_letter_id, wh_inbox_state, wh_perspective_events
--- with: service/shapes/inbox_parted.sql
 -- For dead letters that were put back before, whatever their status now, returns whether the message is still waiting
 -- or running. If it is not, and there is no newer dead letter, it has probably run (facts §7).
 -- $1 dead letters
@@ -10,13 +9,13 @@ CROSS JOIN LATERAL (
     FROM (SELECT) AS one
     LEFT JOIN LATERAL (
         SELECT w.message_id, w.recovered_from_dead_letter_id AS recovered_from
-        FROM wh_outbox AS w WHERE d.source_table = 'wh_outbox' AND w.message_id = d.source_id
+        FROM outbox_rows AS w WHERE d.source_table = 'wh_outbox' AND w.message_id = d.source_id
         UNION ALL
         SELECT w.message_id, w.recovered_from_dead_letter_id
         FROM inbox_states AS w WHERE d.source_table IN ('wh_inbox', 'broker') AND w.message_id = d.source_id
         UNION ALL
         SELECT w.event_work_id, w.recovered_from_dead_letter_id
-        FROM wh_perspective_events AS w WHERE d.source_table = 'wh_perspective_events' AND w.event_work_id = d.source_id
+        FROM perspective_rows AS w WHERE d.source_table = 'wh_perspective_events' AND w.event_work_id = d.source_id
     ) AS w ON true
 ) AS row
 WHERE d.dead_letter_id = ANY ($1) AND d.recovered_at IS NULL

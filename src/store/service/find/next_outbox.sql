@@ -4,7 +4,7 @@
 -- $5 true: failed, parked or scheduled rows; false: all others
 WITH next AS MATERIALIZED (
     SELECT w.message_id AS id, w.stream_id, w.message_type::text, w.created_at AS at, w.error, w.event_data AS body, w.metadata, w.scope
-    FROM wh_outbox AS w
+    FROM outbox_rows AS w
     WHERE w.processed_at IS NULL AND (w.scheduled_for IS NOT NULL) = $5 AND w.message_id < $1
     ORDER BY w.message_id DESC
     LIMIT $2

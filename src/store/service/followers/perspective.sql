@@ -11,7 +11,7 @@ FROM (
            w.processed_at IS NULL AS waiting, w.scheduled_for, w.lease_expiry,
            coalesce(w.scheduled_for > now(), false) AS later,
            coalesce(w.instance_id IS NOT NULL AND w.lease_expiry > now(), false) AS leased
-    FROM wh_perspective_events AS w
+    FROM perspective_rows AS w
     WHERE w.stream_id = ANY ($1)
     LIMIT $2
 ) AS line

@@ -1,4 +1,3 @@
--- with: service/shapes/inbox_*.sql
 -- Finds unprocessed, unleased inbox rows that maintenance will delete soon or could already have deleted.
 -- $1 limit  $2 those received before this  $3 how long a row is kept, in seconds
 SELECT w.message_id::text AS key,

@@ -1,4 +1,3 @@
--- with: service/shapes/work.sql
 -- Finds work rows leased by an instance that is gone, if the lease is still valid or nobody has taken it over for 10
 -- minutes.
 -- $1 limit  $2 the instances that may hold leases

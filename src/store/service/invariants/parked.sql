@@ -1,5 +1,4 @@
 -- needs: whizbang_operator
--- with: service/shapes/work.sql
 -- Finds work rows still parked after the end of our park. Their schedule and attempts show that nobody has touched them
 -- since.
 -- $1 limit  $2 service

@@ -1,4 +1,3 @@
--- with: service/shapes/work.sql
 -- Work rows that were claimed more often than the cap allows and never reported an error (facts §3.3).
 -- $1 limit  $2 the cap
 SELECT w.id::text AS key,

@@ -6,7 +6,7 @@ SELECT w.event_work_id::text AS key,
        jsonb_build_object(
            'stream_id', w.stream_id, 'perspective_name', w.perspective_name, 'event_id', w.event_id, 'created_at', w.created_at
        ) AS details
-FROM wh_perspective_events AS w
+FROM perspective_rows AS w
 WHERE w.processed_at IS NULL AND w.created_at < now() - interval '5 minutes'
   AND w.perspective_name <> '__collective__'
   AND NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = w.event_id)

@@ -11,7 +11,7 @@ SELECT d.source_id::text AS key,
 FROM wh_dead_letters AS d
 WHERE d.recovered_at < now() - interval '5 minutes' AND d.source_table IN ('wh_inbox', 'broker')
   AND d.message_type <> ALL ($2)
-  AND NOT EXISTS (SELECT FROM wh_inbox AS w WHERE w.message_id = d.source_id)
+  AND NOT EXISTS (SELECT FROM inbox_rows AS w WHERE w.message_id = d.source_id)
   AND NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = d.source_id)
   AND NOT EXISTS (
       SELECT FROM wh_dead_letters AS later

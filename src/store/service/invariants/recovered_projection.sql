@@ -17,9 +17,9 @@ CROSS JOIN LATERAL (
 LEFT JOIN wh_event_store AS e ON e.event_id = named.event_id
 WHERE d.recovered_at < now() - interval '5 minutes' AND d.source_table = 'wh_perspective_events'
   AND d.perspective_name <> '__collective__'
-  AND NOT EXISTS (SELECT FROM wh_perspective_events AS w WHERE w.event_work_id = d.source_id)
+  AND NOT EXISTS (SELECT FROM perspective_rows AS w WHERE w.event_work_id = d.source_id)
   AND NOT EXISTS (
-      SELECT FROM wh_perspective_events AS w
+      SELECT FROM perspective_rows AS w
       WHERE w.stream_id = d.stream_id AND w.perspective_name = d.perspective_name
         AND w.event_id = named.event_id)
   AND NOT EXISTS (

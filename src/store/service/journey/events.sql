@@ -3,7 +3,7 @@
 -- $1 messages
 SELECT e.event_id, e.event_type::text, e.created_at,
        ARRAY(
-           SELECT w.event_work_id FROM wh_perspective_events AS w
+           SELECT w.event_work_id FROM perspective_rows AS w
            WHERE w.stream_id = e.stream_id AND w.event_id = e.event_id
        ) AS projections
 FROM wh_event_store AS e

@@ -1,5 +1,4 @@
 -- needs: wh_event_store, wh_outbox, wh_inbox
--- with: service/shapes/events_*.sql
 -- The metadata and hops of the messages in a range of ids, where they contain a text. Events are looked up one by one,
 -- because a join would read all bodies.
 -- $1 first id  $2 last id  $3 the text, JSON-escaped  $4 limit
@@ -10,10 +9,10 @@ FROM (
     FROM wh_event_store AS s WHERE s.event_id BETWEEN $1 AND $2
     UNION ALL
     SELECT o.message_id, jsonb_build_array(o.metadata, o.event_data -> 'h')
-    FROM wh_outbox AS o WHERE o.message_id BETWEEN $1 AND $2
+    FROM outbox_rows AS o WHERE o.message_id BETWEEN $1 AND $2
     UNION ALL
     SELECT i.message_id, jsonb_build_array(i.metadata, i.event_data -> 'h')
-    FROM wh_inbox AS i WHERE i.message_id BETWEEN $1 AND $2
+    FROM inbox_rows AS i WHERE i.message_id BETWEEN $1 AND $2
 ) AS m
 WHERE strpos(lower(m.headers::text COLLATE "C"), lower($3::text COLLATE "C")) > 0
 LIMIT $4

@@ -1,4 +1,3 @@
--- with: service/shapes/events_*.sql
 -- Reads an event and whether its body exists. All queries of other_tables.rs return the same columns and are sent in one
 -- batch.
 -- $1 ids: the event, the message, then any others

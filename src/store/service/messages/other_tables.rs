@@ -4,14 +4,14 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
-use super::super::filters::on_events;
 use crate::domain::tools::instant::Instant;
 use crate::domain::trace::{
     Deduplication, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
 };
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
-use crate::store::postgres::read::{ReadTx, read, statement};
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::statement;
 
 const DOING: &str = "look for the message";
 
@@ -39,10 +39,7 @@ struct TraceRow {
 pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Inline; 5] {
     let of = |table, sql| Inline::new(if tx.capabilities().table(table) { sql } else { "" }).ids(ids);
     [
-        of(
-            "wh_event_store",
-            on_events!(tx.capabilities().event_bodies(), sql!("service/messages/event.sql")),
-        ),
+        of("wh_event_store", sql!("service/messages/event.sql")),
         of("wh_message_deduplication", sql!("service/messages/deduplication.sql")),
         of("wh_receptor_processing", sql!("service/messages/receptors.sql")),
         of("wh_schedule_runs", sql!("service/messages/schedule_runs.sql")),

@@ -1,6 +1,5 @@
--- with: service/shapes/inbox_*.sql
 -- The unprocessed inbox rows, with the columns that counts.sql reads.
-, unprocessed AS NOT MATERIALIZED (
+WITH unprocessed AS NOT MATERIALIZED (
     SELECT w.instance_id, w.lease_expiry, w.scheduled_for, w.status, w.attempts AS tries, w.received_at AS created_at,
            NULL::text AS coalesce_group
     FROM inbox_states AS w

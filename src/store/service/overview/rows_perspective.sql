@@ -1,7 +1,6 @@
 -- needs: wh_perspective_events
--- shapes: service/shapes/perspective.sql
 -- The unprocessed projection items, with the columns that counts.sql reads.
-, unprocessed AS NOT MATERIALIZED (
+WITH unprocessed AS NOT MATERIALIZED (
     SELECT w.instance_id, w.lease_expiry, w.scheduled_for, w.status, w.tries, w.created_at, NULL::text AS coalesce_group
     FROM perspective_rows AS w
     WHERE w.processed_at IS NULL

@@ -1,8 +1,8 @@
 -- needs: wh_dead_letters, wh_outbox, wh_inbox, wh_perspective_events, wh_event_store, wh_message_deduplication, wh_perspective_cursors
 -- with: service/replay/records*.sql
--- Reads the facts needed to judge a replay, one row per dead letter. Columns that some eras lack are unqualified, so
--- they fall back to the nulls in "absent". OFFSET keeps the planner from choosing joins that scan whole tables for a
--- few thousand rows.
+-- Reads the facts needed to judge a replay, one row per dead letter. `observation_count` is unqualified, so that it
+-- falls back to the null in "absent" where an era lacks it. OFFSET keeps the planner from choosing joins that scan whole
+-- tables for a few thousand rows.
 -- $1 dead letters  $2 the operation of each before-image  $3 its ordinal  $4 the event of each projection item
 SELECT
     d.dead_letter_id,
@@ -32,12 +32,12 @@ SELECT
     END AS too_long,
     -- Use scalar subqueries, because EXISTS may scan the whole table first.
     CASE
-        WHEN d.source_table = 'wh_outbox' THEN (SELECT w.message_id FROM wh_outbox AS w WHERE w.message_id = d.source_id)
-        WHEN d.source_table IN ('wh_inbox', 'broker') THEN (SELECT w.message_id FROM wh_inbox AS w WHERE w.message_id = d.source_id)
-        ELSE (SELECT w.event_work_id FROM wh_perspective_events AS w WHERE w.event_work_id = d.source_id)
+        WHEN d.source_table = 'wh_outbox' THEN (SELECT w.message_id FROM outbox_rows AS w WHERE w.message_id = d.source_id)
+        WHEN d.source_table IN ('wh_inbox', 'broker') THEN (SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = d.source_id)
+        ELSE (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = d.source_id)
     END IS NOT NULL AS present,
     (
-        SELECT w.event_work_id FROM wh_perspective_events AS w
+        SELECT w.event_work_id FROM perspective_rows AS w
         WHERE d.source_table = 'wh_perspective_events'
           AND w.stream_id = d.stream_id
           AND w.perspective_name = coalesce(d.perspective_name, d.envelope ->> 'perspective_name')
@@ -79,15 +79,8 @@ LEFT JOIN LATERAL (
 ) AS image ON true
 LEFT JOIN LATERAL (
     SELECT e.version, e.commit_sequence IS NOT NULL AS stamped, coalesce(e.scope = 'null', false) AS scope_is_json_null, e.created_at,
-           absent_or_not.flagged
-    FROM wh_event_store AS e
-    CROSS JOIN LATERAL (
-        SELECT store.flagged
-        FROM (SELECT NULL::int AS flags) AS absent
-        CROSS JOIN LATERAL (
-            SELECT flags IS NOT NULL AS flagged FROM wh_event_store AS x WHERE x.event_id = e.event_id
-        ) AS store
-    ) AS absent_or_not
+           e.flags IS NOT NULL AS flagged
+    FROM event_rows AS e
     WHERE e.event_id = coalesce(asked.event_id, d.source_id)
     OFFSET 0
 ) AS event ON true

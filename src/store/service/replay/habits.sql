@@ -5,7 +5,7 @@
 WITH sample AS (
     (
         SELECT w.message_type::text AS message_type, w.is_event, w.message_id
-        FROM (SELECT * FROM wh_inbox ORDER BY message_id DESC LIMIT $2) AS w
+        FROM (SELECT * FROM inbox_rows AS w ORDER BY message_id DESC LIMIT $2) AS w
         WHERE w.message_type = ANY ($1) AND w.handler_name NOT IN ('recovered', 'broker-recovered')
     )
     UNION ALL

@@ -8,7 +8,7 @@ SELECT
 FROM unnest($1::uuid[], $2::uuid[]) AS asked (dead_letter_id, event_id)
 JOIN wh_dead_letters AS d ON d.dead_letter_id = asked.dead_letter_id
 LEFT JOIN LATERAL (
-    SELECT * FROM wh_perspective_events AS w
+    SELECT * FROM perspective_rows AS w
     WHERE w.stream_id = d.stream_id
       AND w.perspective_name = coalesce(d.perspective_name, d.envelope ->> 'perspective_name')
       AND w.event_id > asked.event_id

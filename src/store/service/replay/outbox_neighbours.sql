@@ -1,11 +1,10 @@
 -- needs: wh_outbox, wh_dead_letters, wh_event_store
--- shapes: service/shapes/outbox.sql
 -- Finds the waiting rows around outbox messages in their streams, and whether later events are still waiting. All
 -- streams are read together, because each query scans the table if idx_outbox_stream_run is missing. Rows awaiting
 -- coalescing are not in that index, but they are scheduled, so idx_outbox_scheduled_for finds them. A UUID's version
 -- digit is its 15th character.
 -- $1 dead letters  $2 instances that are alive  $3 scan instead of using the index  $4 their streams
-, dead AS MATERIALIZED (
+WITH dead AS MATERIALIZED (
     SELECT d.dead_letter_id, d.source_id, d.stream_id
     FROM wh_dead_letters AS d
     WHERE d.dead_letter_id = ANY ($1) AND d.source_table = 'wh_outbox'
@@ -79,7 +78,7 @@ SELECT
         JOIN wh_event_store AS later ON later.stream_id = own.stream_id AND later.version > own.version
         WHERE own.event_id = d.source_id
           AND NOT EXISTS (
-              SELECT FROM wh_outbox AS w WHERE w.message_id = later.event_id AND w.processed_at IS NULL
+              SELECT FROM outbox_rows AS w WHERE w.message_id = later.event_id AND w.processed_at IS NULL
           )
           AND NOT EXISTS (
               SELECT FROM wh_dead_letters AS dead

@@ -3,14 +3,14 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::on_events;
 use super::super::streams::{self, Entry};
 use crate::domain::saga::{Messages, Saga};
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// The maximum number of messages, and of events, shown per saga.
 const MOST: i64 = 500;
@@ -74,11 +74,7 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result
         let of = |sql: &'static str| statement(sql).bind(streams).bind(MOST + 1);
         let events = match path {
             None => of(sql!("service/sagas/events.sql")),
-            Some(path) => {
-                of(on_events!(tx.capabilities().event_bodies(), sql!("service/sagas/events_with.sql")))
-                    .bind(path)
-                    .bind(saga.saga_id.clone())
-            }
+            Some(path) => of(sql!("service/sagas/events_with.sql")).bind(path).bind(saga.saga_id.clone()),
         };
         found.events = tx.rows("look at the events of the saga", events).await?;
         if found.events.len() as i64 > MOST {

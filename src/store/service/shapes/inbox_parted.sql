@@ -1,12 +1,9 @@
 -- needs: wh_inbox, wh_inbox_state
--- Presents a split inbox in the shape that statements expect. `inbox_states` has only the work state, which is enough
--- for many statements. `inbox_rows` has rows with their state. A row without state counts as never tried.
-WITH inbox_states AS NOT MATERIALIZED (
-    SELECT s.* FROM wh_inbox_state AS s
-), inbox_rows AS NOT MATERIALIZED (
-    SELECT w.message_id, w.stream_id, w.received_at, w.handler_name, w.message_type, w.event_data, w.metadata, w.scope,
-           coalesce(s.status, 0) AS status, coalesce(s.attempts, 0) AS attempts, s.error, s.failure_reason, s.instance_id,
-           s.lease_expiry, s.scheduled_for, s.processed_at, s.partition_number, s.message_id IS NULL AS state_missing
-    FROM wh_inbox AS w
-    LEFT JOIN wh_inbox_state AS s ON s.message_id = w.message_id
-)
+-- The rows of a split inbox with their state. A row without state counts as never tried. The planner drops the join
+-- where no state is read.
+SELECT w.message_id, w.stream_id, w.received_at, w.handler_name, w.message_type, w.event_data, w.metadata, w.scope,
+       w.is_event, w.flags, coalesce(s.status, 0) AS status, coalesce(s.attempts, 0) AS attempts, s.error,
+       s.failure_reason, s.instance_id, s.lease_expiry, s.scheduled_for, s.processed_at, s.partition_number,
+       s.message_id IS NULL AS state_missing
+FROM wh_inbox AS w
+LEFT JOIN wh_inbox_state AS s ON s.message_id = w.message_id

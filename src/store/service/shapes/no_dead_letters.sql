@@ -1,7 +1,4 @@
--- lacks: wh_dead_letters
 -- Stands in for the dead letters of a service that keeps none.
-WITH wh_dead_letters AS (
-    SELECT NULL::uuid AS dead_letter_id, NULL::text AS source_table, NULL::uuid AS source_id, NULL::uuid AS stream_id,
-           NULL::timestamptz AS recovered_at
-    WHERE false
-)
+SELECT NULL::uuid AS dead_letter_id, NULL::text AS source_table, NULL::uuid AS source_id, NULL::uuid AS stream_id,
+       NULL::timestamptz AS recovered_at
+WHERE false

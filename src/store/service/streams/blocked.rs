@@ -6,7 +6,6 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::{on_inbox, on_outbox, on_perspective};
 use super::super::parts::{self, Part};
 use super::super::work_rows::RowKey;
 use super::rows::{self, surrounded};
@@ -280,11 +279,10 @@ impl Search<'_> {
     }
 
     fn ask(&self, thorough: bool) -> Inline {
-        let split = self.around.split_inbox;
         let sql = match self.table {
-            WorkTable::Outbox => on_outbox!(sql!("service/streams/blocked_outbox.sql")),
-            WorkTable::Inbox => on_inbox!(split, sql!("service/streams/blocked_inbox.sql")),
-            WorkTable::Perspective => on_perspective!(sql!("service/streams/blocked_perspective.sql")),
+            WorkTable::Outbox => sql!("service/streams/blocked_outbox.sql"),
+            WorkTable::Inbox => sql!("service/streams/blocked_inbox.sql"),
+            WorkTable::Perspective => sql!("service/streams/blocked_perspective.sql"),
         };
         let find = Inline::new(sql).int(i32::try_from(self.limit).unwrap_or(i32::MAX));
         let find = match self.after {
@@ -308,7 +306,7 @@ impl Search<'_> {
                     Some(rank) => find.int(rank),
                     None => find.nulls(1),
                 };
-                find.int(self.around.claiming()).flag(!split)
+                find.int(self.around.claiming()).flag(!self.around.split_inbox)
             }
             WorkTable::Perspective => find
                 .flag(self.filter.stalled)
@@ -354,7 +352,7 @@ fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Plac
     let heads = places.into_iter().filter(|place| place.table == table.wh_name() && !place.stream.is_nil());
     let heads: Vec<Uuid> = heads.map(|place| place.head).collect();
     let sql = match table {
-        WorkTable::Outbox => on_outbox!(sql!("service/streams/outbox_followers.sql")),
+        WorkTable::Outbox => sql!("service/streams/outbox_followers.sql"),
         _ => sql!("service/streams/perspective_followers.sql"),
     };
     (!heads.is_empty()).then(|| Inline::new(sql).ids(&heads))

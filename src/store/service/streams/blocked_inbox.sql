@@ -1,4 +1,3 @@
--- with: service/shapes/inbox_*.sql
 -- Lists stalled inbox streams, longest waiting first, with totals and the first stream ids. The head is the earliest
 -- row that will never move by itself, and a row without a stream is listed on its own. Inbox rows never block each
 -- other (facts §4). Without $9, idx_inbox_scheduled_for or idx_inbox_state_stream_order covers the search.
@@ -6,7 +5,7 @@
 -- $7 inclusive  $8 streams  $9 also parked rows, rows leased without an expiry, and rows without state
 -- $10 instances own streams, and $11 is the rank of the only one of $12 live instances that does (null: there are more)
 -- $13 an index finds parked rows
-, stuck AS (
+WITH stuck AS (
     SELECT s.stream_id, s.message_id, s.received_at
     FROM inbox_states AS s
     WHERE ($9 OR $13) AND s.processed_at IS NULL

@@ -1,5 +1,4 @@
 -- needs: wh_outbox
--- shapes: service/shapes/outbox.sql
 -- Lists blocked or stalled outbox streams, longest waiting first, with totals and the first stream ids. The head is the
 -- earliest row scheduled for later (facts §4), or else the earliest that will never move by itself. A row without a
 -- stream blocks nothing and is listed on its own. Without $9, idx_outbox_scheduled_for covers the search.
@@ -10,7 +9,7 @@
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
 -- $7 inclusive  $8 streams  $9 also rows leased without an expiry, or late to be grouped, which no index finds
 -- $10 only stalled lanes  $11 rows that wait to be grouped block, too (facts §6.16)
-, waiting AS MATERIALIZED (
+WITH waiting AS MATERIALIZED (
     -- Keeps the head of each stream, and every row that is in no line.
     SELECT DISTINCT ON (row.stream_id, CASE WHEN NOT in_line THEN row.message_id END) row.*, in_line
     FROM (

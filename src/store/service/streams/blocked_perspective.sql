@@ -1,5 +1,4 @@
 -- needs: wh_perspective_events, wh_active_streams, wh_event_store, wh_perspective_cursors, wh_service_instances
--- shapes: service/shapes/perspective.sql
 -- Lists blocked or stalled projections, longest waiting first, with totals and the first stream ids. The head of each
 -- stream and perspective is the earliest blocking item, or else the earliest that will never move by itself, or else
 -- the earliest waiting for its cursor (facts §4).
@@ -10,7 +9,7 @@
 -- $7 inclusive  $8 streams  $9 also what only a join finds: events, cursors and owners
 -- $10 only stalled lanes  $11 instances that are alive, or stopped and awaiting cleanup by the service
 -- $12 include the items they are processing  $13 any instance is alive  $14 the schema has partitions for projections
-, item AS NOT MATERIALIZED (
+WITH item AS NOT MATERIALIZED (
     SELECT row.*, row.open AND row.placeless AND NOT EXISTS (
                SELECT FROM wh_active_streams AS a
                WHERE a.stream_id = row.stream_id AND a.assigned_instance_id IS NOT NULL
@@ -39,6 +38,7 @@
                SELECT FROM held WHERE held.stream_id = i.stream_id AND held.perspective_name = i.perspective_name))
     UNION ALL
     -- The item is leased repeatedly without an error, because its event is missing or overdue for stamping.
+    -- A schema without commit sequences waits for none, so "absent" counts its events as stamped.
     SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, true, false
     FROM (SELECT 0::bigint AS commit_sequence) AS absent
     CROSS JOIN LATERAL (

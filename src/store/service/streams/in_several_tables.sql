@@ -3,6 +3,6 @@
 -- $1 ids
 SELECT asked.id
 FROM unnest($1::uuid[]) AS asked (id)
-WHERE (EXISTS (SELECT FROM wh_outbox AS o WHERE o.message_id = asked.id))::int
-    + (EXISTS (SELECT FROM wh_inbox AS i WHERE i.message_id = asked.id))::int
-    + (EXISTS (SELECT FROM wh_perspective_events AS p WHERE p.event_work_id = asked.id))::int > 1
+WHERE (EXISTS (SELECT FROM outbox_rows AS o WHERE o.message_id = asked.id))::int
+    + (EXISTS (SELECT FROM inbox_rows AS i WHERE i.message_id = asked.id))::int
+    + (EXISTS (SELECT FROM perspective_rows AS p WHERE p.event_work_id = asked.id))::int > 1

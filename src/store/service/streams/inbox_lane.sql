@@ -1,8 +1,7 @@
--- with: service/shapes/inbox_*.sql
 -- Reads a stream's waiting inbox rows using idx_inbox_state_stream_order. Rows without state are not indexed, so they
 -- are found by a scan if the table is small.
 -- $1 stream  $2 maximum ids  $3 scan for them in a large table too
-, waiting AS (
+WITH waiting AS (
     SELECT s.message_id, s.received_at, coalesce(s.scheduled_for > now(), false) AS troubled
     FROM inbox_states AS s
     WHERE s.stream_id = $1 AND s.processed_at IS NULL

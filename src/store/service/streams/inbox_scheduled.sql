@@ -1,4 +1,3 @@
--- with: service/shapes/inbox_*.sql
 -- The inbox rows of a stream that wait for a later time. None of them blocks (facts §4). Before the inbox was split,
 -- an index finds only these rows of a stream, so this answers at once where inbox_lane.sql would have to scan.
 -- $1 stream  $2 maximum ids

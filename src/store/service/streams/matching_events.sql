@@ -1,9 +1,8 @@
 -- needs: wh_perspective_events
--- with: service/shapes/events_*.sql
 -- Waiting projection items whose event has these texts in metadata, scope or body.
 -- $1 [{path, value}]  $2 limit  $3 stream (null: any)
 SELECT w.event_work_id AS message_id, w.stream_id
-FROM wh_perspective_events AS w
+FROM perspective_rows AS w
 JOIN events AS e ON e.event_id = w.event_id
 WHERE ($3::uuid IS NULL OR w.stream_id = $3) AND NOT EXISTS (
     SELECT FROM jsonb_to_recordset($1) AS wanted (path text[], value text)

@@ -4,9 +4,9 @@
 -- $1 [{path, value}]  $2 limit  $3 stream (null: any)
 SELECT w.message_id, w.stream_id
 FROM (
-    SELECT o.message_id, o.stream_id, o.metadata, o.scope, o.event_data FROM wh_outbox AS o
+    SELECT o.message_id, o.stream_id, o.metadata, o.scope, o.event_data FROM outbox_rows AS o
     UNION ALL
-    SELECT i.message_id, i.stream_id, i.metadata, i.scope, i.event_data FROM wh_inbox AS i
+    SELECT i.message_id, i.stream_id, i.metadata, i.scope, i.event_data FROM inbox_rows AS i
 ) AS w
 WHERE w.stream_id IS NOT NULL AND ($3::uuid IS NULL OR w.stream_id = $3) AND NOT EXISTS (
     SELECT FROM jsonb_to_recordset($1) AS wanted (path text[], value text)

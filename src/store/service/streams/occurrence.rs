@@ -8,7 +8,8 @@ use crate::domain::diagnosis::{LaneFacts, Occurrence, RowFacts};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 /// Finds the earliest parked at-most-once occurrence in the outbox.
 fn occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {

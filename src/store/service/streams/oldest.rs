@@ -3,11 +3,11 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::{on_inbox, on_outbox};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, FromRow)]
 pub struct Waiting {
@@ -20,10 +20,8 @@ pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<
     let mut found: Vec<Waiting> = Vec::new();
     for table in WorkTable::ALL.into_iter().filter(|table| tables.is_empty() || tables.contains(table)) {
         let sql = match table {
-            WorkTable::Outbox => on_outbox!(sql!("service/streams/oldest_outbox.sql")),
-            WorkTable::Inbox => {
-                on_inbox!(tx.capabilities().split_inbox(), sql!("service/streams/oldest_inbox.sql"))
-            }
+            WorkTable::Outbox => sql!("service/streams/oldest_outbox.sql"),
+            WorkTable::Inbox => sql!("service/streams/oldest_inbox.sql"),
             WorkTable::Perspective => sql!("service/streams/oldest_perspective.sql"),
         };
         found.extend(tx.rows::<Waiting>("find the oldest message that waits", statement(sql)).await?);

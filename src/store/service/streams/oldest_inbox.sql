@@ -1,4 +1,3 @@
--- with: service/shapes/inbox_*.sql
 -- The inbox message that has waited longest although it can run.
 SELECT w.message_id, w.received_at AS since
 FROM inbox_states AS w

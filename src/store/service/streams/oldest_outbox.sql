@@ -1,8 +1,7 @@
 -- needs: wh_outbox
--- shapes: service/shapes/outbox.sql
 -- The outbox message that has waited longest although it can run.
 -- Rows without a lease and rows with an expired one are searched apart, because each has an index of its own.
-, ready AS NOT MATERIALIZED (
+WITH ready AS NOT MATERIALIZED (
     SELECT w.message_id, w.created_at AS since, w.instance_id, w.lease_expiry
     FROM outbox_rows AS w
     WHERE w.processed_at IS NULL AND w.coalesce_group IS NULL AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())

@@ -1,7 +1,7 @@
 -- needs: wh_perspective_events
 -- The item of a projection that has waited longest although it can run.
 SELECT w.event_work_id AS message_id, w.created_at AS since
-FROM wh_perspective_events AS w
+FROM perspective_rows AS w
 WHERE w.processed_at IS NULL
   AND (w.instance_id IS NULL OR w.lease_expiry < now())
   AND (w.scheduled_for IS NULL OR w.scheduled_for <= now())

@@ -1,7 +1,7 @@
 -- needs: wh_outbox
--- shapes: service/shapes/outbox.sql
 -- The outbox rows of a stream that wait for a later time: the ones that block (facts §4), and those that wait to be
--- grouped, which block only where $3 says so (facts §6.16). idx_outbox_scheduled_for finds them in every era.
+-- grouped, which block only where $3 says so (facts §6.16). idx_outbox_scheduled_for finds them in every era, so this
+-- answers at once where idx_outbox_stream_run is missing and outbox_lane.sql would have to scan.
 -- $1 stream  $2 maximum ids of each kind  $3 rows that wait to be grouped block
 SELECT
     'wh_outbox' AS source_table, NULL::text AS perspective_name,

@@ -6,7 +6,7 @@ WITH item AS (
     SELECT w.perspective_name::text, w.event_work_id, w.event_id, w.created_at, w.processed_at IS NULL AS open,
            coalesce(w.scheduled_for > now(), false)
                OR (w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false)) AS blocks
-    FROM wh_perspective_events AS w
+    FROM perspective_rows AS w
     WHERE w.stream_id = $1
 ), placed AS (
     SELECT item.*,

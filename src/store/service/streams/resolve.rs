@@ -3,9 +3,9 @@
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::super::filters::on_any_dead_letters;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct Resolved {
@@ -41,8 +41,8 @@ struct DeadLetterRow {
 /// dead letters.
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
     let dead_letters = tx.capabilities().dead_letters();
-    let sql = on_any_dead_letters!(dead_letters, "service/streams/resolve.sql");
-    let mut resolved: Resolved = tx.row("find the stream", statement(sql).bind(id)).await?;
+    let mut resolved: Resolved =
+        tx.row("find the stream", statement(sql!("service/streams/resolve.sql")).bind(id)).await?;
     if dead_letters && !resolved.is_stream && resolved.source_table.is_none() {
         let by_source = statement(sql!("service/streams/by_source.sql")).bind(id);
         if let Some(found) = tx.optional::<DeadLetterRow>("find the stream", by_source).await? {

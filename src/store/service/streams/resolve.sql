@@ -1,27 +1,26 @@
--- needs: wh_dead_letters, wh_active_streams, wh_event_store, wh_inbox, wh_outbox, wh_perspective_events
--- also with: service/shapes/no_dead_letters.sql
+-- needs: wh_active_streams, wh_event_store, wh_inbox, wh_outbox, wh_perspective_events
 -- Resolves a stream, message or dead letter id to a stream, using only primary keys and stream indexes.
 -- $1 id
 SELECT
     EXISTS (SELECT FROM wh_active_streams AS a WHERE a.stream_id = $1)
-        OR EXISTS (SELECT FROM wh_perspective_events AS p WHERE p.stream_id = $1)
+        OR EXISTS (SELECT FROM perspective_rows AS p WHERE p.stream_id = $1)
         OR EXISTS (SELECT FROM wh_event_store AS e WHERE e.stream_id = $1)
-        OR EXISTS (SELECT FROM wh_dead_letters AS d WHERE d.stream_id = $1)
-        OR EXISTS (SELECT FROM wh_outbox AS o WHERE o.stream_id = $1 AND o.scheduled_for IS NOT NULL) AS is_stream,
+        OR EXISTS (SELECT FROM any_dead_letters AS d WHERE d.stream_id = $1)
+        OR EXISTS (SELECT FROM outbox_rows AS o WHERE o.stream_id = $1 AND o.scheduled_for IS NOT NULL) AS is_stream,
     found.source_table, found.stream_id, found.message_id, found.dead_letter_id,
-    (SELECT count(*) FROM wh_dead_letters AS d WHERE d.stream_id = coalesce(found.stream_id, $1) AND d.recovered_at IS NULL) AS dead_letters
+    (SELECT count(*) FROM any_dead_letters AS d WHERE d.stream_id = coalesce(found.stream_id, $1) AND d.recovered_at IS NULL) AS dead_letters
 FROM (SELECT) AS one
 LEFT JOIN LATERAL (
     SELECT 'wh_outbox' AS source_table, o.stream_id, o.message_id, NULL::uuid AS dead_letter_id
-    FROM wh_outbox AS o WHERE o.message_id = $1
+    FROM outbox_rows AS o WHERE o.message_id = $1
     UNION ALL
-    SELECT 'wh_inbox', i.stream_id, i.message_id, NULL FROM wh_inbox AS i WHERE i.message_id = $1
+    SELECT 'wh_inbox', i.stream_id, i.message_id, NULL FROM inbox_rows AS i WHERE i.message_id = $1
     UNION ALL
     SELECT 'wh_perspective_events', p.stream_id, p.event_work_id, NULL
-    FROM wh_perspective_events AS p WHERE p.event_work_id = $1
+    FROM perspective_rows AS p WHERE p.event_work_id = $1
     UNION ALL
     SELECT d.source_table, d.stream_id, d.source_id, d.dead_letter_id
-    FROM wh_dead_letters AS d WHERE d.dead_letter_id = $1
+    FROM any_dead_letters AS d WHERE d.dead_letter_id = $1
     UNION ALL
     SELECT 'wh_event_store', e.stream_id, e.event_id, NULL FROM wh_event_store AS e WHERE e.event_id = $1
     LIMIT 1

@@ -6,7 +6,6 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::super::filters::{on_inbox, on_outbox, on_perspective, on_work_tables};
 use super::super::work_rows::RowKey;
 use super::super::{hindrances, parks};
 use crate::domain::diagnosis::{Cursor, EventState, Owner, ParkedBy, RowFacts};
@@ -58,13 +57,11 @@ pub async fn surrounded(
 
 /// The queries behind [`surrounded`], for batching.
 pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTable>) -> [Inline; 5] {
-    let split = tx.capabilities().split_inbox();
     let sql = match table {
-        Some(WorkTable::Outbox) => on_outbox!(sql!("service/streams/rows_outbox.sql")),
-        Some(WorkTable::Inbox) => on_inbox!(split, sql!("service/streams/rows_inbox.sql")),
-        Some(WorkTable::Perspective) => on_perspective!(sql!("service/streams/rows_perspective.sql")),
-        None => on_work_tables!(
-            split,
+        Some(WorkTable::Outbox) => sql!("service/streams/rows_outbox.sql"),
+        Some(WorkTable::Inbox) => sql!("service/streams/rows_inbox.sql"),
+        Some(WorkTable::Perspective) => sql!("service/streams/rows_perspective.sql"),
+        None => concat!(
             "(",
             sql!("service/streams/rows_outbox.sql"),
             ") UNION ALL (",

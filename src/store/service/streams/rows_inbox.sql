@@ -1,8 +1,6 @@
 -- needs: wh_active_streams
--- with: service/shapes/inbox_*.sql
 -- Reads inbox rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
--- combined. Columns that some eras lack are unqualified, so they fall back to the nulls in "absent". Sessions come from
--- the function behind pg_stat_activity, because the view has joins that we do not need.
+-- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
 -- $1 ids
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        EXISTS (

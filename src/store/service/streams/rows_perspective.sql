@@ -1,7 +1,7 @@
 -- needs: wh_perspective_events, wh_active_streams, wh_event_store, wh_perspective_cursors
--- shapes: service/shapes/perspective.sql
 -- Reads projection rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
 -- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
+-- A schema without commit sequences waits for none, so "absent" counts its events as stamped.
 -- $1 ids
 SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_expiry,
        EXISTS (

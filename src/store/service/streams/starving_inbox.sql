@@ -1,5 +1,4 @@
 -- needs: wh_inbox_state
--- with: service/shapes/inbox_parted.sql
 -- Finds the earliest few waiting inbox rows with interactive priority and no stream. No instance claims them, and while
 -- one exists no non-interactive row is claimed either (facts §4). Rows being processed are excluded.
 SELECT s.message_id AS id

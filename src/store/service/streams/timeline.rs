@@ -6,7 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::super::dead_letters::{self, Ids};
-use super::super::filters::{self, FilterContext, on_dead_letters, on_events, on_inbox, on_outbox};
+use super::super::filters::{self, FilterContext, on_dead_letters};
 use super::super::judged::Admitted;
 use super::super::work_rows::RowKey;
 use super::rows::surrounded;
@@ -17,7 +17,8 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
-use crate::store::postgres::read::{Decoded, ReadTx, Statement, statement};
+use crate::store::postgres::read::{Decoded, ReadTx};
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::parts::{self, Part};
 
 /// The sort key of an entry: stream by stream, table by table, in each table's own order.
@@ -97,7 +98,7 @@ pub async fn timeline(
     after: Option<(&EntryKey, bool)>,
     limit: i64,
 ) -> Result<Vec<Entry>> {
-    let bind = |sql: &'static str| -> Statement<'static> {
+    let bind = |sql: &'static str| -> Statement {
         statement(sql)
             .bind(streams.to_vec())
             .bind(messages.map(<[Uuid]>::to_vec))
@@ -110,13 +111,13 @@ pub async fn timeline(
             .bind(after.map(|(key, _)| key.dead_letter_id))
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
-    let inbox = on_inbox!(tx.capabilities().split_inbox(), sql!("service/streams/timeline_inbox.sql"));
+    let inbox = sql!("service/streams/timeline_inbox.sql");
     let only_indexed = tx.capabilities().outbox_stream_index() && parts::bound(tx, Part::Outbox).is_some();
     if only_indexed {
         parts::leave_out(tx, "outbox messages that are published, or wait to be grouped,");
     }
     let mut statements = vec![
-        bind(on_outbox!(sql!("service/streams/timeline_outbox.sql"))).bind(only_indexed),
+        bind(sql!("service/streams/timeline_outbox.sql")).bind(only_indexed),
         bind(inbox),
         bind(sql!("service/streams/timeline_perspective.sql")),
     ];
@@ -194,8 +195,7 @@ pub async fn matching(
     let search = |sql| statement(sql).bind(filters::conditions(clauses)).bind(limit + 1).bind(stream);
     let mut searches = vec![search(sql!("service/streams/matching_messages.sql"))];
     if tx.capabilities().table("wh_event_store") {
-        let sql = on_events!(tx.capabilities().event_bodies(), sql!("service/streams/matching_events.sql"));
-        searches.push(search(sql));
+        searches.push(search(sql!("service/streams/matching_events.sql")));
     }
     if tx.capabilities().dead_letters() {
         let messages = MessageFilter {

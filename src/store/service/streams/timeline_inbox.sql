@@ -1,4 +1,3 @@
--- with: service/shapes/inbox_*.sql
 -- The inbox rows of streams in order; nothing blocks them (facts §4).
 -- $1 streams  $2 ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time  $8 id
 -- $9 dead letter  $10 inclusive

@@ -13,7 +13,7 @@ FROM (
                w.event_work_id AS message_id, w.processed_at IS NULL AS open,
                coalesce(w.scheduled_for > now(), false)
                    OR (w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false)) AS blocks
-        FROM wh_perspective_events AS w
+        FROM perspective_rows AS w
         WHERE w.stream_id = ANY ($1)
     ) AS item
     WINDOW in_order AS (PARTITION BY stream_id, perspective ORDER BY tie)

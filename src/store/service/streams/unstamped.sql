@@ -3,6 +3,6 @@
 -- only symptom in the rows is a rising attempt count. An index covers the few events without a sequence.
 SELECT count(*) AS count, (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first
 FROM wh_event_store AS e
-JOIN wh_outbox AS w ON w.message_id = e.event_id
+JOIN outbox_rows AS w ON w.message_id = e.event_id
 WHERE e.commit_sequence IS NULL AND w.processed_at IS NULL AND w.sequence_hold_until > now()
   AND w.created_at < now() - interval '60 seconds'

@@ -1,6 +1,4 @@
 -- needs: wh_outbox, wh_perspective_events
--- with: service/shapes/inbox_*.sql
--- shapes: service/shapes/outbox.sql, service/shapes/perspective.sql
 -- Reads work rows by id from all three tables.
 -- $1 ids
 SELECT

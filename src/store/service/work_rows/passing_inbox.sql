@@ -1,4 +1,3 @@
--- with: service/shapes/inbox_whole.sql, service/shapes/state*_inbox.sql
 -- The unprocessed inbox rows that pass a filter. This CTE is prepended to statements that name it in their `with:`
 -- header, and is planned with them.
 -- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
@@ -6,7 +5,7 @@
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
 -- $17 matching cases, and rows that are exceptions to their case (null: any); see judged.rs
-, passing AS NOT MATERIALIZED (
+WITH passing AS NOT MATERIALIZED (
     SELECT 'wh_inbox' AS source_table, w.message_id, w.stream_id, w.message_type::text, NULL::text AS destination,
            w.handler_name::text, NULL::text AS perspective_name, NULL::uuid AS event_id, w.status, w.attempts,
            NULL::int AS failures, w.error, w.failure_reason, w.instance_id, w.lease_expiry, w.scheduled_for,

@@ -1,6 +1,4 @@
 -- needs: wh_perspective_events
--- with: service/shapes/events_*.sql
--- shapes: service/shapes/perspective.sql
 -- The unprocessed perspective events that pass a filter. This CTE is prepended to statements that name it in their
 -- `with:` header, and is planned with them.
 --
@@ -11,7 +9,7 @@
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
 -- $14 tables  $15 handlers (LIKE)  $16 only failed ones with a schedule
 -- $17 matching cases, and rows that are exceptions to their case (null: any); see judged.rs
-, passing AS NOT MATERIALIZED (
+WITH passing AS NOT MATERIALIZED (
     SELECT 'wh_perspective_events' AS source_table, w.event_work_id AS message_id, w.stream_id,
            NULL::text AS message_type, NULL::text AS destination,
            NULL::text AS handler_name, w.perspective_name::text, w.event_id, w.status, w.attempts,

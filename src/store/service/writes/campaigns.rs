@@ -4,7 +4,7 @@ use sqlx::FromRow;
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::statement;
+use crate::store::postgres::statement::statement;
 
 #[derive(FromRow)]
 struct ReleasedCount {

@@ -14,7 +14,8 @@ use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, Statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::Statement;
 use crate::store::service::columns::{TableSql, is_known};
 
 /// How a row differs from its record.
@@ -163,7 +164,7 @@ struct Deviation {
 }
 
 /// Runs a query for deviations from the plan, and fails (1) if it finds any.
-pub(super) async fn expect_no_deviations(tx: &mut AuditedTx<'_>, look: Statement<'_>) -> Result<()> {
+pub(super) async fn expect_no_deviations(tx: &mut AuditedTx<'_>, look: Statement) -> Result<()> {
     let wrong: Vec<Deviation> = tx.rows("look at what came out", look).await?;
     match wrong.iter().min_by_key(|found| found.id) {
         None => Ok(()),

@@ -18,7 +18,8 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
@@ -109,7 +110,7 @@ pub async fn decide(
     Ok(changed)
 }
 
-fn bind_expected_state(sql: &'static str, letters: &[(&DeadLetter, Option<Instant>)]) -> Statement<'static> {
+fn bind_expected_state(sql: &'static str, letters: &[(&DeadLetter, Option<Instant>)]) -> Statement {
     statement(sql)
         .bind(letters.iter().map(|(letter, _)| letter.dead_letter_id).collect::<Vec<_>>())
         .bind(letters.iter().map(|(letter, _)| letter.recovery_status.as_i32()).collect::<Vec<_>>())

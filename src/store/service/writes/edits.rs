@@ -11,7 +11,8 @@ use super::rows::{self, Columns, Images};
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 use crate::store::service::bodies::StoredBody;
 
 #[derive(Clone, Debug)]

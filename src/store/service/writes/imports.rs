@@ -11,7 +11,7 @@ use super::{compared, linked};
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::statement;
+use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letter_copies::Arrival;
 
 /// Inserts exported dead letters, and returns the state of each new one for a later undo.

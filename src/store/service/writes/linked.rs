@@ -12,7 +12,8 @@ use super::rows::Images;
 use super::undo::DECIDED;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters;
 
 #[derive(FromRow)]

@@ -11,8 +11,8 @@ use super::rows::Images;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, Statement, statement};
-use crate::store::service::filters::on_inbox;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::instances;
 
 /// Builds a statement on the new dead letters and the rows that they were made of.
@@ -134,18 +134,13 @@ async fn attempt(
     Ok(moved.await?.map_err(|error| error.with_causes()))
 }
 
-fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Statement<'static> {
+fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Statement {
     let capabilities = tx.capabilities();
     // The function never adds the error of an outbox row. For the other tables it began to at about the time this column
     // was added (facts §0: 118 to 121). If that guess is wrong, `mend_texts` corrects the result.
     let adds_error =
         table != WorkTable::Outbox && capabilities.column("wh_message_deduplication", "observation_count");
-    let sql = on_inbox!(
-        capabilities.split_inbox(),
-        sql!("service/shapes/work.sql"),
-        sql!("service/writes/promote/move.sql")
-    );
-    statement(sql)
+    statement(sql!("service/writes/promote/move.sql"))
         .bind(rows.ids.clone())
         .bind(rows.dead_letter_ids.clone())
         .bind(rows.failure_reasons.clone())

@@ -10,7 +10,8 @@ use super::rows::{self, Columns, Images};
 use super::{compared, linked};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 use crate::store::service::columns;
 
 /// A dead letter as recorded by a purge.

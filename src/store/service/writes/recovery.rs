@@ -21,7 +21,8 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
-use crate::store::postgres::read::{ReadTx, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 #[derive(FromRow)]
 struct Recovered {

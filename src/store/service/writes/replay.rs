@@ -17,8 +17,8 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{ReadTx, Statement, statement};
-use crate::store::service::filters::{on_inbox, on_outbox};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
 
 #[derive(FromRow)]
 struct Locked {
@@ -96,10 +96,8 @@ pub(in crate::store) async fn check(
     replays: impl IntoIterator<Item = &Replayed>,
 ) -> Result<()> {
     let sql = match table {
-        WorkTable::Outbox => on_outbox!(sql!("service/writes/replay/came_out_outbox.sql")),
-        WorkTable::Inbox => {
-            on_inbox!(tx.capabilities().split_inbox(), sql!("service/writes/replay/came_out_inbox.sql"))
-        }
+        WorkTable::Outbox => sql!("service/writes/replay/came_out_outbox.sql"),
+        WorkTable::Inbox => sql!("service/writes/replay/came_out_inbox.sql"),
         WorkTable::Perspective => sql!("service/writes/replay/came_out_perspective.sql"),
     };
     let (mut letters, mut times, mut positions) = (Vec::new(), Vec::new(), Vec::new());
@@ -112,7 +110,7 @@ pub(in crate::store) async fn check(
 }
 
 /// Binds all but the last parameter of `service/writes/replay/replayed.sql`.
-pub(in crate::store) fn about<'q>(statement: Statement<'q>, replays: &[Replayed]) -> Statement<'q> {
+pub(in crate::store) fn about(statement: Statement, replays: &[Replayed]) -> Statement {
     statement
         .bind(replays.iter().map(|one| one.dead_letter_id).collect::<Vec<_>>())
         .bind(replays.iter().map(|one| one.placed_at).collect::<Vec<_>>())

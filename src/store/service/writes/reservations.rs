@@ -12,7 +12,7 @@ use super::undo::DECIDED;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::statement;
+use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters;
 
 /// The result of reserving one batch of members.

@@ -9,19 +9,19 @@ use uuid::Uuid;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::Statement;
+use crate::store::postgres::statement::Statement;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::columns::{TableSql, is_known};
 
 /// The `WITH` clause that supplies the keys and new values for an update or insert.
 pub(in crate::store) struct Images<'a> {
     sql: &'static str,
-    bind: Box<dyn for<'q> Fn(Statement<'q>) -> Statement<'q> + 'a>,
+    bind: Box<dyn Fn(Statement) -> Statement + 'a>,
 }
 
 impl<'a> Images<'a> {
     /// Images from a file that defines `given`. `bind` binds its parameters.
-    pub fn of(sql: &'static str, bind: impl for<'q> Fn(Statement<'q>) -> Statement<'q> + 'a) -> Self {
+    pub fn of(sql: &'static str, bind: impl Fn(Statement) -> Statement + 'a) -> Self {
         Self { sql, bind: Box::new(bind) }
     }
 

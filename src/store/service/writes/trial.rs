@@ -7,8 +7,9 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{Access, Store, Trust};
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::columns::TableSql;
 
 impl Trust {
@@ -161,11 +162,11 @@ async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
     tx.ids::<Vec<_>>("try to put in a row", insert).await.map(drop)
 }
 
-fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement<'static> {
+fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement {
     statement(sql!("service/writes/trial/move.sql")).bind(dead_letter).bind(message)
 }
 
-async fn done(tx: &mut ReadTx<'_>, change: Statement<'_>) -> Result<bool> {
+async fn done(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
     Ok(tx.row::<CallResult>("try the service's functions", change).await?.done)
 }
 

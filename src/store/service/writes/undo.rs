@@ -16,11 +16,12 @@ use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
-use crate::store::postgres::read::{ReadTx, Statement, statement};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::{columns, dead_letters};
 
 /// Binds an operation and the ordinals of its items.
-pub(in crate::store) fn about(sql: &'static str, operation: Uuid, ordinals: &[i32]) -> Statement<'static> {
+pub(in crate::store) fn about(sql: &'static str, operation: Uuid, ordinals: &[i32]) -> Statement {
     statement(sql).bind(operation).bind(ordinals.to_vec())
 }
 
@@ -32,7 +33,7 @@ struct Ordinal {
 pub(in crate::store) async fn ordinals(
     tx: &mut ReadTx<'_>,
     doing: &str,
-    look: Statement<'_>,
+    look: Statement,
 ) -> Result<BTreeSet<i32>> {
     let found: Vec<Ordinal> = tx.rows(doing, look).await?;
     Ok(found.into_iter().map(|row| row.ordinal).collect())

@@ -21,9 +21,9 @@ FROM (
     FROM promoted AS d
     CROSS JOIN LATERAL (
         SELECT CASE d.source_table
-            WHEN 'wh_outbox' THEN (SELECT w.message_id FROM wh_outbox AS w WHERE w.message_id = d.source_id)
-            WHEN 'wh_inbox' THEN (SELECT w.message_id FROM wh_inbox AS w WHERE w.message_id = d.source_id)
-            ELSE (SELECT w.event_work_id FROM wh_perspective_events AS w WHERE w.event_work_id = d.source_id)
+            WHEN 'wh_outbox' THEN (SELECT w.message_id FROM outbox_rows AS w WHERE w.message_id = d.source_id)
+            WHEN 'wh_inbox' THEN (SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = d.source_id)
+            ELSE (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = d.source_id)
         END AS left_behind
     ) AS w
 ) AS found

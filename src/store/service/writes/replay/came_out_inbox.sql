@@ -1,5 +1,4 @@
 -- needs: wh_inbox, wh_dead_letters
--- with: service/shapes/inbox_*.sql
 -- Like came_out_outbox.sql, for the inbox, whose positions the service assigns. It reads a row and its state apart,
 -- because it also checks that the two agree.
 -- $1 dead letters  $2 the time that each message gets  $3 no positions
@@ -20,7 +19,7 @@ FROM (
     END AS wrong
     FROM unnest($1::uuid[], $2::timestamptz[], $3::bigint[]) AS item (dead_letter_id, placed_at, position)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
-    LEFT JOIN LATERAL (SELECT * FROM wh_inbox AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
+    LEFT JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
     LEFT JOIN LATERAL (SELECT * FROM inbox_states AS s WHERE s.message_id = d.source_id OFFSET 0) AS s ON true
 ) AS found
 WHERE found.wrong IS NOT NULL

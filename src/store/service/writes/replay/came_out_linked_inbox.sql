@@ -13,7 +13,7 @@ FROM (
     END AS wrong
     FROM replayed AS r
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = r.dead_letter_id OFFSET 0) AS d
-    LEFT JOIN LATERAL (SELECT * FROM wh_inbox AS w WHERE w.message_id = r.source_id OFFSET 0) AS w ON true
-    LEFT JOIN LATERAL (SELECT * FROM wh_inbox_state AS s WHERE s.message_id = r.source_id OFFSET 0) AS s ON true
+    LEFT JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = r.source_id OFFSET 0) AS w ON true
+    LEFT JOIN LATERAL (SELECT * FROM inbox_states AS s WHERE s.message_id = r.source_id OFFSET 0) AS s ON true
 ) AS found
 WHERE found.wrong IS NOT NULL

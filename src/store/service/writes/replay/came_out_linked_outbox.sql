@@ -17,6 +17,6 @@ FROM (
     END AS wrong
     FROM unnest($1::uuid[]) AS item (dead_letter_id)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
-    LEFT JOIN LATERAL (SELECT * FROM wh_outbox AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
+    LEFT JOIN LATERAL (SELECT * FROM outbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
 ) AS found
 WHERE found.wrong IS NOT NULL

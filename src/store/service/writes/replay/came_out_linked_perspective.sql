@@ -9,6 +9,6 @@ FROM (
     END AS wrong
     FROM unnest($1::uuid[]) AS item (dead_letter_id)
     CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
-    LEFT JOIN LATERAL (SELECT * FROM wh_perspective_events AS w WHERE w.event_work_id = d.source_id OFFSET 0) AS w ON true
+    LEFT JOIN LATERAL (SELECT * FROM perspective_rows AS w WHERE w.event_work_id = d.source_id OFFSET 0) AS w ON true
 ) AS found
 WHERE found.wrong IS NOT NULL

@@ -72,8 +72,8 @@ WITH replayed AS MATERIALIZED (
     LEFT JOIN LATERAL (
         SELECT jsonb_build_object('is_event', true, 'flags', coalesce(stored.flags, 0))
                || CASE WHEN stored.scope IS NULL THEN '{}' ELSE jsonb_build_object('scope', stored.scope) END AS columns
-        FROM (SELECT NULL::int AS flags) AS absent
-        CROSS JOIN LATERAL (SELECT e.scope, flags FROM wh_event_store AS e WHERE e.event_id = d.source_id) AS stored
+        FROM event_rows AS stored
+        WHERE stored.event_id = d.source_id
         OFFSET 0
     ) AS event ON true
 )

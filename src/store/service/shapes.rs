@@ -1,0 +1,117 @@
+//! The prelude of every statement: relations that present any schema of the service in the shape of the newest.
+//!
+//! A statement names a shape like a table, with an alias, and [`fit`] puts its definition there just before the
+//! statement is sent. It becomes a subquery and not a CTE, because PostgreSQL reads all of a CTE if a row-level security
+//! policy of its table calls a volatile function.
+
+use super::capabilities::Capabilities;
+use crate::store::postgres::names::quoted;
+
+/// The definition of a shape on this schema, or `None` if `name` is no shape.
+fn shape(name: &str, statement: &str, schema: &Capabilities) -> Option<String> {
+    let table = |table| completed(table, statement, schema);
+    let query = |file| format!("({})", fit(&one_line(file), schema));
+    Some(match name {
+        "outbox_rows" => table("wh_outbox"),
+        "perspective_rows" => table("wh_perspective_events"),
+        "inbox_rows" if schema.split_inbox() => query(sql!("service/shapes/inbox_parted.sql")),
+        "inbox_states" if schema.split_inbox() => table("wh_inbox_state"),
+        "inbox_rows" | "inbox_states" => table("wh_inbox"),
+        "stateful_inbox" => query(sql!("service/shapes/stateful_inbox.sql")),
+        "stateless_inbox" => query(sql!("service/shapes/stateless_inbox.sql")),
+        "work" => query(sql!("service/shapes/work.sql")),
+        "events" if schema.event_bodies() => query(sql!("service/shapes/events_apart.sql")),
+        "events" | "event_rows" => table("wh_event_store"),
+        "any_dead_letters" if schema.dead_letters() => table("wh_dead_letters"),
+        "any_dead_letters" => query(sql!("service/shapes/no_dead_letters.sql")),
+        _ => return None,
+    })
+}
+
+/// The columns that a table may lack, and what is read in their place.
+fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static str)> {
+    match table {
+        "wh_outbox" => vec![("coalesce_group", "NULL::text"), ("emission_position", "NULL::bigint")],
+        "wh_inbox" => vec![("state_missing", "false")],
+        "wh_perspective_events" => vec![
+            ("failures", "NULL::int"),
+            ("partition_number", "NULL::int"),
+            // The count that decides dead-lettering (facts §1.4).
+            (
+                "tries",
+                if schema.column(table, "failures") { "coalesce(failures, attempts)" } else { "attempts" },
+            ),
+        ],
+        "wh_event_store" => vec![
+            ("commit_sequence", "NULL::bigint"),
+            ("flags", "NULL::int"),
+            ("event_data", "NULL::jsonb"),
+            ("metadata", "NULL::jsonb"),
+        ],
+        _ => Vec::new(),
+    }
+}
+
+/// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions.
+pub fn fit(statement: &str, schema: &Capabilities) -> String {
+    let mut fitted = String::with_capacity(statement.len());
+    let mut names_relation = false;
+    for piece in statement.split_inclusive([' ', '\n']) {
+        let word = piece.trim_end();
+        match names_relation.then(|| shape(word, statement, schema)).flatten() {
+            Some(definition) => fitted.extend([&definition, &piece[word.len()..]]),
+            None => fitted.push_str(piece),
+        }
+        names_relation = matches!(word, "FROM" | "JOIN");
+    }
+    fitted
+}
+
+/// A table with the columns that the statement may read. That is the table itself unless it lacks one of them, so
+/// most shapes cost the server nothing. A name counts wherever it occurs in the text, since a column too many is harmless.
+fn completed(table: &str, statement: &str, schema: &Capabilities) -> String {
+    let lacking: Vec<String> = stand_ins(table, schema)
+        .iter()
+        .filter(|(column, _)| !schema.column(table, column) && statement.contains(column))
+        .map(|(column, value)| format!("{value} AS {column}"))
+        .collect();
+    if lacking.is_empty() {
+        return table.to_owned();
+    }
+    // With `*`, a deploy that adds a lacking column after the probe would make its name ambiguous.
+    let present = schema.columns(table).filter(|column| statement.contains(column)).map(quoted);
+    format!("(SELECT {} FROM {table})", present.chain(lacking).collect::<Vec<_>>().join(", "))
+}
+
+/// The code of a file on one line, which stays harmless if a comment happens to name the shape.
+fn one_line(file: &str) -> String {
+    file.lines().filter_map(|line| line.split("--").next()).map(str::trim).collect::<Vec<_>>().join(" ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn outbox_with(columns: &[&str]) -> Capabilities {
+        let columns = columns.iter().map(|column| (*column).to_owned()).collect();
+        Capabilities { tables: [("wh_outbox".to_owned(), columns)].into(), ..Capabilities::default() }
+    }
+
+    #[test]
+    fn a_shape_is_the_table_unless_it_lacks_a_column_that_is_read() {
+        let (old, new) = (outbox_with(&["status", "error"]), outbox_with(&["status", "coalesce_group"]));
+        let grouped = "SELECT w.status, w.coalesce_group FROM outbox_rows AS w";
+        assert_eq!(fit(grouped, &new), "SELECT w.status, w.coalesce_group FROM wh_outbox AS w");
+        assert_eq!(
+            fit(grouped, &old),
+            r#"SELECT w.status, w.coalesce_group FROM (SELECT "status", NULL::text AS coalesce_group FROM wh_outbox) AS w"#
+        );
+        assert_eq!(fit("SELECT w.status FROM outbox_rows AS w", &old), "SELECT w.status FROM wh_outbox AS w");
+    }
+
+    #[test]
+    fn only_relations_are_replaced() {
+        let statement = "SELECT count(*) AS events, work FROM outbox_rows_2 AS w JOIN\nworkers AS x ON work ";
+        assert_eq!(fit(statement, &outbox_with(&[])), statement);
+    }
+}
