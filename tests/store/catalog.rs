@@ -193,13 +193,11 @@ fn written(statement: &SentStatement, has: &BTreeSet<String>) -> String {
     let change = |column: &String| format!("{column} = new.{column}");
     let keys = ["event_work_id", "dead_letter_id", "message_id"];
     let key = keys.into_iter().find(|key| has.contains(&format!("{table}.{key}"))).unwrap_or_default();
-    let bodies = if has.contains("wh_event_body") { "wh_event_body" } else { "wh_event_store" };
     [
         ("{table}", table.clone()),
         ("{key}", key.to_owned()),
         ("{order}", format!("w.{key}")),
         ("{held}", "SKIP LOCKED".to_owned()),
-        ("{bodies}", bodies.to_owned()),
         ("{columns}", list(table, String::clone)),
         ("{values}", list(table, value)),
         ("{changes}", list(table, change)),

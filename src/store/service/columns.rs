@@ -8,7 +8,6 @@ use std::collections::BTreeSet;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::capabilities::Capabilities;
 use crate::error::Result;
 use crate::store::postgres::names::quoted;
 use crate::store::postgres::read::ReadTx;
@@ -209,12 +208,6 @@ impl TableSql {
         let sql = self.0.replace(&format!("{{{of}columns}}"), &list(quoted));
         let sql = sql.replace(&format!("{{{of}values}}"), &list(value));
         Self(sql.replace(&format!("{{{of}changes}}"), &list(change)))
-    }
-
-    /// Fills in the table that stores event bodies (facts §1.8).
-    pub fn bodies(self, capabilities: &Capabilities) -> Self {
-        let inline = capabilities.column("wh_event_store", "event_data");
-        Self(self.0.replace("{bodies}", if inline { "wh_event_store" } else { "wh_event_body" }))
     }
 
     pub fn statement(&self) -> Statement {

@@ -206,6 +206,30 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
     assert_eq!(after["metadata"], json!({"hops": 2}));
 }
 
+#[tokio::test]
+async fn a_missing_body_is_found_while_the_service_moves_bodies_to_their_own_table() {
+    let db = TestDatabase::new(Era::C).await;
+    let whole = json!({"p": {"from": "the store"}, "h": []});
+    let (moved, inline) = (Uuid::now_v7(), Uuid::now_v7());
+    let mut letters = Vec::new();
+    for message in [moved, inline] {
+        let stream = Uuid::now_v7();
+        db.insert(Row::stored_event(stream, 1).id(message).body(whole.clone())).await;
+        let letter = DeadLetter::outbox().source(message).stream(stream);
+        letters.push((message, db.insert(letter.column("envelope", json!({"metadata": {}}))).await));
+    }
+    db.execute(&format!(
+        "ALTER TABLE wh_event_store ADD COLUMN event_data jsonb;
+         UPDATE wh_event_store SET event_data = '{whole}' WHERE event_id = '{inline}';
+         DELETE FROM wh_event_body WHERE event_id = '{inline}'"
+    ))
+    .await;
+    for (message, letter) in letters {
+        done(&db, letter, &[]);
+        assert_eq!(row(&db, "wh_outbox", "message_id", message).await["event_data"], whole);
+    }
+}
+
 async fn what_the_envelope_tells_is_not_lost(db: TestDatabase) {
     // What the service's own recovery put back tells nothing.
     db.insert(Row::outbox().column("envelope_type", "recovered").column("is_event", false)).await;

@@ -85,7 +85,7 @@ impl<'a> Images<'a> {
         } else {
             TableSql::on(&[self.sql, sql!("service/writes/rows/put_in.sql")].concat(), table)
         };
-        let sql = sql.columns("", writes.of(capabilities, table)).bodies(capabilities);
+        let sql = sql.columns("", writes.of(capabilities, table));
         self.run(tx, doing, &sql).await
     }
 

@@ -1,4 +1,4 @@
--- needs: wh_event_body, function wh_recover_dead_letter
+-- needs: function wh_recover_dead_letter
 -- with: service/writes/replay/replayed.sql
 -- then: service/writes/rows/give.sql on wh_dead_letters
 -- Completes the envelopes of outbox dead letters, so that the service's recovery restores whole messages. Those from
@@ -9,7 +9,7 @@
     FROM replayed AS r
     CROSS JOIN LATERAL (
         SELECT r.envelope || jsonb_build_object(
-            'event_data', coalesce(r.envelope -> 'event_data', (SELECT b.event_data FROM wh_event_body AS b WHERE b.event_id = r.source_id)),
+            'event_data', coalesce(r.envelope -> 'event_data', (SELECT e.event_data FROM events AS e WHERE e.event_id = r.source_id)),
             'metadata', coalesce(r.envelope -> 'metadata', '{}'),
             'envelope_type', r.known -> 'envelope_type', 'is_event', r.known -> 'is_event', 'flags', r.known -> 'flags',
             'scope', r.known -> 'scope', 'priority', r.known -> 'priority', 'scheduled_for', NULL, 'coalesce_group', NULL

@@ -8,7 +8,7 @@
         || r.known
         || jsonb_build_object(
             'message_id', r.source_id, 'destination', r.destination, 'message_type', r.message_type,
-            'event_data', coalesce(r.envelope -> 'event_data', (SELECT b.event_data FROM {bodies} AS b WHERE b.event_id = r.source_id)),
+            'event_data', coalesce(r.envelope -> 'event_data', (SELECT e.event_data FROM events AS e WHERE e.event_id = r.source_id)),
             'metadata', coalesce(r.envelope -> 'metadata', '{}'),
             'event_work_id', r.source_id, 'event_id', r.envelope -> 'event_id',
             'perspective_name', coalesce(r.perspective_name, r.envelope ->> 'perspective_name'),
