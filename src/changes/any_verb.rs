@@ -21,6 +21,8 @@ pub struct Terms<'a> {
     pub given: &'a [&'static str],
     /// How many of the ids have to name a row.
     pub expected: Option<u64>,
+    /// The items that the operator saw as refused before agreeing to the others.
+    pub left_out: &'a [Outcome],
 }
 
 /// A plan that is only shown. It lacks the facts that applying it would need.

@@ -103,7 +103,8 @@ impl Assessment {
         expected: Option<u64>,
     ) -> Result<Self> {
         let mut assessment = Self { members: (ids.len() + chosen.malformed.len()) as u64, ..Self::default() };
-        let forecast = verb.forecast(tx, ids, Terms { given: options.given, expected }, true).await?;
+        let forecast =
+            verb.forecast(tx, ids, Terms { given: options.given, expected, left_out: &[] }, true).await?;
         assessment.judge(forecast, options, usize::MAX);
         assessment.count_subjects();
         assessment.judged = assessment.members;
@@ -148,7 +149,7 @@ impl Assessment {
             }
             from = next;
             verb.begin(claim.table);
-            let terms = Terms { given: options.given, expected: None };
+            let terms = Terms { given: options.given, ..Terms::default() };
             let forecast = verb.forecast(tx, &claim.ids, terms, count <= FEW as u64).await?;
             assessment.judge(forecast, options, PORTION as usize);
             progress.set(assessment.judged);

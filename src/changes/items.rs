@@ -16,7 +16,7 @@ pub(super) async fn change<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     claim: &Claim,
-    Terms { given, expected }: Terms<'_>,
+    Terms { given, expected, left_out }: Terms<'_>,
     on_locked: OnLocked,
 ) -> Result<Vec<Outcome>> {
     let Claim { ordinals, ids, table } = claim;
@@ -32,6 +32,7 @@ pub(super) async fn change<V: Verb>(
             item.objections.insert(0, Objection::new("gone", "another session took the row away meanwhile"));
         }
     }
+    object_to_left_out(&mut planned, given, left_out);
     // Only ready items need their locks, so an item that is refused anyway gets no objection for a lock.
     for item in &mut planned {
         if item.ready(given) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
@@ -89,6 +90,23 @@ async fn apply_each<V: Verb>(
     Ok(outcomes)
 }
 
+/// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was open, but a yes
+/// covers only what was shown to change.
+fn object_to_left_out<F>(planned: &mut [Planned<F>], given: &[&'static str], left_out: &[Outcome]) {
+    for item in planned.iter_mut().filter(|item| item.ready(given)) {
+        let named = item.named.to_string();
+        // A filter can match one id in two tables.
+        let is_item = |shown: &&Outcome| {
+            let tables = shown.target.as_ref().zip(item.target.as_ref());
+            shown.named == named && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
+        };
+        if let Some(shown) = left_out.iter().find(is_item) {
+            item.objections
+                .push(Objection::new("not-agreed", format!("left out as shown: {}", shown.message)));
+        }
+    }
+}
+
 /// Objects to every item if the number of ids that name a row differs from `--expect`.
 pub(super) fn object_to_count<F>(planned: &mut [Planned<F>], expected: Option<u64>) {
     let matched = planned.iter().filter(|item| item.target.is_some()).count() as u64;
@@ -107,7 +125,7 @@ pub(super) async fn change_all(
     verb: &dyn super::any_verb::AnyVerb,
     ids: &[Uuid],
 ) -> Result<Vec<Outcome>> {
-    let terms = Terms { given: &verb.given(), expected: None };
+    let terms = Terms { given: &verb.given(), ..Terms::default() };
     let outcomes = verb.change(tx, &Claim::named(ids), terms, OnLocked::Wait).await?;
     match outcomes.iter().find(|outcome| outcome.result != ItemResult::Done) {
         Some(left) => Err(Error::conflict(format!("{}: {}", left.named, left.message))),

@@ -79,6 +79,8 @@ struct Change<'a> {
     count_is_optional: bool,
     /// The override flags that were given, or granted by a yes at the prompt.
     given: Vec<&'static str>,
+    /// The items that were shown as refused. They stay so if the change is made in one transaction.
+    left_out: Vec<Outcome>,
     /// Whether the required approval of a second person is skipped.
     glass_broken: bool,
 }
@@ -213,6 +215,7 @@ impl<'a> Change<'a> {
                 || !applies_now
                 || has_implied_count(verb.action()),
             given: verb.given(),
+            left_out: Vec::new(),
             glass_broken: false,
             verb,
             chosen,
@@ -314,11 +317,10 @@ impl<'a> Change<'a> {
             approvals::break_glass(tx).await?;
         }
         let expected = self.flags.expect.filter(|_| self.named.is_some());
+        let terms = Terms { given: &self.given, expected, left_out: &self.left_out };
         let (mut places, mut outcomes): (Vec<i32>, Vec<Outcome>) = (Vec::new(), Vec::new());
         for claim in claims {
-            outcomes.extend(
-                self.verb.change(tx, &claim, Terms { given: &self.given, expected }, on_locked).await?,
-            );
+            outcomes.extend(self.verb.change(tx, &claim, terms, on_locked).await?);
             places.extend(claim.ordinals);
         }
         if outcomes.iter().any(|outcome| outcome.result == ItemResult::Pending) {
@@ -356,7 +358,8 @@ impl<'a> Change<'a> {
         Ok(proposal)
     }
 
-    /// Gets the operator's approval and adds the overrides that a yes grants. Returns whether there was a prompt.
+    /// Gets the operator's approval, and notes what a yes grants and what it leaves out. Returns whether there was a
+    /// prompt.
     fn ask(&mut self, context: &mut Context<'_>, proposal: &Proposal) -> Result<bool> {
         let count = |count: u64| usize::try_from(count).unwrap_or(usize::MAX);
         let of = proposal
@@ -370,6 +373,8 @@ impl<'a> Change<'a> {
         if asked {
             self.given.extend(proposal.assessment.iter().flat_map(|assessment| &assessment.by_a_yes));
         }
+        let shown = proposal.assessment.iter().flat_map(|assessment| &assessment.items);
+        self.left_out = shown.filter(|item| item.result != ItemResult::Done).cloned().collect();
         Ok(asked)
     }
 

@@ -102,7 +102,8 @@ async fn do_chunks(
         let limit = i32::try_from(chunk).unwrap_or(i32::MAX);
         let warnings = RefCell::default();
         let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
-            let outcomes = verb.change(tx, claim, Terms { given: &given, expected: None }, on_locked).await?;
+            let outcomes =
+                verb.change(tx, claim, Terms { given: &given, ..Terms::default() }, on_locked).await?;
             warnings.replace(Warnings::of(&outcomes));
             Ok(outcomes)
         };

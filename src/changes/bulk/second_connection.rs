@@ -63,8 +63,9 @@ impl SecondConnection {
         while !self.stopped.get() {
             let warnings = RefCell::default();
             let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
-                let outcomes =
-                    verb.change(tx, claim, Terms { given: &given, expected: None }, OnLocked::Defer).await?;
+                let outcomes = verb
+                    .change(tx, claim, Terms { given: &given, ..Terms::default() }, OnLocked::Defer)
+                    .await?;
                 warnings.replace(Warnings::of(&outcomes));
                 Ok(outcomes)
             };

@@ -13,6 +13,7 @@ use crate::support::worker::{Step, Worker};
 
 on_every_era_and_e!(
     a_person_is_warned_and_asked_before_a_stream_freezes,
+    a_yes_does_not_cover_what_was_shown_as_refused,
     a_parked_outbox_row_blocks_its_followers_until_it_is_unparked,
     a_parked_projection_row_blocks_its_perspective_alone,
     a_stream_goes_on_past_a_parked_inbox_row,
@@ -267,5 +268,27 @@ async fn a_person_is_warned_and_asked_before_a_stream_freezes(db: TestDatabase) 
         terminal.send(answer);
         terminal.finish().expect_status(status);
         assert_eq!(state(&db, WorkTable::Outbox, head, "scheduled_for").await.as_deref(), schedule);
+    }
+}
+
+async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
+    let instance = db.insert(Row::live_instance()).await;
+    for kind in ["By.Ids", "By.Filter"] {
+        let free = db.insert(Row::outbox().message_type(kind)).await;
+        let held = db.insert(Row::outbox().message_type(kind).leased_by(instance, "1h")).await;
+        let which = if kind == "By.Ids" { [text(free), text(held)] } else { ["--type".into(), kind.into()] };
+        let mut terminal =
+            Whizbang::new(&db).args(["park", "--reason", "test"]).args(which).spawn_on_terminal();
+        terminal.expect("park 1 of 2?");
+        db.execute("UPDATE wh_outbox SET instance_id = NULL, lease_expiry = NULL").await;
+        terminal.send("y");
+        let done = terminal.finish().expect_status(3);
+        assert!(done.stdout.contains("left out as shown"), "{}", done.stdout);
+        let schedule = async |id| state(&db, WorkTable::Outbox, id, "scheduled_for").await;
+        assert_eq!(
+            (schedule(free).await.as_deref(), schedule(held).await),
+            (Some("infinity"), None),
+            "{kind}"
+        );
     }
 }
