@@ -32,7 +32,7 @@ pub enum ExitStatus {
     Forbidden = 9,
     /// A time limit ran out.
     Timeout = 10,
-    /// The audit record could not be written; the change was rolled back.
+    /// The audit record could not be written; its transaction was rolled back.
     Audit = 11,
     /// Something was found, and `--fail-if-found` or `--fail-if-new` was given.
     Found = 12,
@@ -70,7 +70,10 @@ impl ExitStatus {
         (Self::Unavailable, "the server cannot be reached, refuses the login, or went away"),
         (Self::Forbidden, "a privilege is missing, or the server is read-only"),
         (Self::Timeout, "a time limit ran out"),
-        (Self::Audit, "the audit record could not be written; nothing was changed"),
+        (
+            Self::Audit,
+            "the audit record could not be written, so the change, or its current chunk, was not made",
+        ),
         (Self::Found, "something was found (only with --fail-if-found or --fail-if-new)"),
         (Self::Bug, "a bug in this program"),
         (Self::Output, "the output could not be written"),

@@ -31,6 +31,7 @@ on_every_era!(
     a_plan_is_applied_later_and_by_another_person,
     resuming_reuses_the_reason_of_the_operation,
     cancelled_items_are_not_applied,
+    a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it,
     two_processes_that_apply_the_same_operation_share_the_work,
     an_item_that_cannot_be_replayed_stops_no_other,
     an_unattended_selection_needs_an_expected_count,
@@ -441,4 +442,19 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
     let text = given.stdout;
     assert!(text.contains("given-up, and --override-disposition was given"), "{text}");
     assert!(!text.contains("\"given up\""), "told twice: {text}");
+}
+
+async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestDatabase) {
+    fill(&db, 4).await;
+    db.execute(
+        "CREATE FUNCTION public.full() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no room'; END $$;
+         CREATE TRIGGER no_room BEFORE INSERT ON whizbang_operator.audit FOR EACH ROW
+             WHEN ((NEW.body::jsonb ->> 'chunk')::int >= 2) EXECUTE FUNCTION public.full()",
+    )
+    .await;
+    // A rate keeps the chunks on one connection, and so in their order.
+    let stopped = replay(&db, &["--yes", "--chunk", "2", "--rate", "1000/s"]).run().expect_status(11);
+    assert_eq!(state(&db).await, (2, 2));
+    assert!(stopped.stderr.contains("what was under way was not done"), "{}", stopped.stderr);
+    assert!(stopped.stderr.contains("operation resume"), "{}", stopped.stderr);
 }

@@ -402,7 +402,7 @@ impl Promoting {
         if settled.len() != ids.len() {
             return Err(Error::new(
                 ExitStatus::Failed,
-                "not every new dead letter could be settled; nothing was changed",
+                format!("not every new dead letter could be settled; {}", tx.lost()),
             )
             .hint(format!(
                 "run {}: the service's functions are not what this command expects",

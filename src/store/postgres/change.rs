@@ -123,6 +123,11 @@ impl<'c> AuditedTx<'c> {
         self.mode == Mode::DryRun
     }
 
+    /// Says what an error in this transaction undoes. Earlier chunks of its operation stay done.
+    pub fn lost(&self) -> &'static str {
+        if self.chunk().is_some() { "what was under way was not done" } else { "nothing was changed" }
+    }
+
     /// Turns the transaction into a dry run.
     pub(in crate::store) fn keep_nothing(&mut self) {
         self.mode = Mode::DryRun;

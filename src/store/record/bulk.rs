@@ -374,5 +374,6 @@ pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>, by: &Attribut
         .bind(tx.operation_id())
         .bind(tx.chunk())
         .bind(Json(by.record.clone()));
-    tx.raw_rows("write the audit record", append).await.map(drop)
+    let appended = tx.raw_rows("write the audit record", append).await;
+    appended.map(drop).map_err(|error| operations::audit_failure(tx, error))
 }

@@ -39,7 +39,10 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
         .bind(env!("CARGO_PKG_VERSION"))
         .bind(era)
         .bind(request.actor.environment.clone());
-    tx.execute("begin the record of the change", start).await.map(drop).map_err(audit_failure)
+    tx.execute("begin the record of the change", start)
+        .await
+        .map(drop)
+        .map_err(|error| audit_failure(tx, error))
 }
 
 /// Records the outcomes, totals and audit link of an operation that ran entirely in this transaction.
@@ -82,7 +85,7 @@ async fn settle_totals(tx: &mut AuditedTx<'_>, tally: Tally, state: &str, error:
         .bind(count(tally.skipped))
         .bind(count(tally.failed))
         .bind(count(tally.pending));
-    tx.execute("record the totals", settle).await.map(drop).map_err(audit_failure)
+    tx.execute("record the totals", settle).await.map(drop).map_err(|error| audit_failure(tx, error))
 }
 
 #[derive(Clone, Copy, Debug, Default, FromRow)]
@@ -134,7 +137,7 @@ pub(super) async fn settle_items(
         .bind(items.iter().map(|(_, outcome)| outcome.message.clone()).collect::<Vec<_>>())
         .bind(items.iter().map(|&(_, outcome)| Json(&outcome.after)).collect::<Vec<Json<&Value>>>())
         .bind(tx.chunk());
-    tx.execute("record the results", settle).await.map(drop).map_err(audit_failure)
+    tx.execute("record the results", settle).await.map(drop).map_err(|error| audit_failure(tx, error))
 }
 
 /// Fully records done items, with their dead letters as before-images. Call this before changing the dead letters. A
@@ -152,7 +155,8 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
         .bind(items.iter().map(|(.., outcome)| outcome.message.clone()).collect::<Vec<_>>())
         .bind(items.iter().map(|&(.., outcome)| Json(&outcome.after)).collect::<Vec<Json<&Value>>>())
         .bind(tx.chunk());
-    let recorded = tx.execute("record the results", record).await.map_err(audit_failure)?;
+    let recorded =
+        tx.execute("record the results", record).await.map_err(|error| audit_failure(tx, error))?;
     if recorded != items.len() as u64 {
         return Err(Error::bug("an item was done whose dead letter is gone"));
     }
@@ -171,7 +175,8 @@ pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[Outcome]) 
 pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<i64> {
     tx.learn_xid().await?;
     let append = statement(sql!("record/operations/append_audit.sql")).bind(tx.operation_id());
-    let record: Sequence = tx.row("write the audit record", append).await.map_err(audit_failure)?;
+    let record: Sequence =
+        tx.row("write the audit record", append).await.map_err(|error| audit_failure(tx, error))?;
     Ok(record.sequence)
 }
 
@@ -205,10 +210,10 @@ pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result
 }
 
 /// Turns a generic failure into an audit failure. Errors with a specific exit code keep it.
-fn audit_failure(error: Error) -> Error {
+pub(super) fn audit_failure(tx: &AuditedTx<'_>, error: Error) -> Error {
     match error.status() {
         ExitStatus::Failed | ExitStatus::Bug => {
-            Error::new(ExitStatus::Audit, "the audit record could not be written; nothing was changed")
+            Error::new(ExitStatus::Audit, format!("the audit record could not be written; {}", tx.lost()))
                 .because(error)
         }
         _ => error,

@@ -98,9 +98,10 @@ pub async fn decide(
     if changed.len() != called.len() {
         let (function, status) = (decision.function(), decision.status());
         let message = format!(
-            "{function} left {} of {} dead letters in another status than {status}; nothing was changed",
+            "{function} left {} of {} dead letters in another status than {status}; {}",
             called.len() - changed.len(),
-            called.len()
+            called.len(),
+            tx.lost()
         );
         return Err(Error::new(ExitStatus::Failed, message).hint(format!(
             "run {}: the service's functions are not what this command expects",
