@@ -21,6 +21,7 @@ on_every_era!(
     an_invalid_line_stops_the_import_before_any_change,
     a_row_that_does_not_fit_the_table_fails_alone,
     a_dry_run_imports_nothing,
+    a_file_that_is_edited_after_the_question_is_not_imported,
     many_come_in_chunk_by_chunk_as_one_operation,
     an_import_that_was_killed_is_resumed_from_its_file,
     what_the_service_added_since_the_export_stays_empty,
@@ -380,5 +381,21 @@ async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
         let output = import(&db, empty, &["--yes"]).expect_status(0);
         assert!(output.stderr.contains("warning: standard input holds no dead letter"), "{}", output.stderr);
     }
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
+}
+
+async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDatabase) {
+    db.insert(DeadLetter::outbox().message_type("Shop.Paid")).await;
+    let (lines, file) = (export(&db), tempfile::NamedTempFile::new().unwrap());
+    clear(&db).await;
+    std::fs::write(&file, &lines).unwrap();
+    let program = Whizbang::new(&db).args(["dlq", "import", file.path().to_str().unwrap(), "--reason", "r"]);
+    let mut terminal = program.spawn_on_terminal();
+    terminal.expect("1 of 1?");
+    // The length stays the same, so the line is still where it was.
+    std::fs::write(&file, lines.replace("Shop.Paid", "Shop.Sent")).unwrap();
+    terminal.send("y");
+    let stopped = terminal.finish().expect_status(1);
+    assert!(stopped.stdout.contains("the file changed while it was read"), "{}", stopped.stdout);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
 }

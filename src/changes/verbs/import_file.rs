@@ -7,6 +7,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::{self, File, OpenOptions};
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 
 use serde_json::Value;
@@ -74,6 +75,12 @@ struct LinePosition {
     start: u64,
     length: usize,
     line: u64,
+    checksum: u64,
+}
+
+/// Enough to notice that a line was edited while this process runs.
+fn checksum(bytes: &[u8]) -> u64 {
+    BuildHasherDefault::<DefaultHasher>::new().hash_one(bytes)
 }
 
 /// Opens a file, or standard input for `-`. Input that is not seekable or not UTF-8 is copied to a temporary file.
@@ -170,7 +177,13 @@ impl ImportFile {
             match found {
                 Ok(id) => {
                     ids.push(id);
-                    places.push(LinePosition { id, start, length, line });
+                    places.push(LinePosition {
+                        id,
+                        start,
+                        length,
+                        line,
+                        checksum: checksum(records.record()),
+                    });
                 }
                 Err(why) => wrong.push(format!("line {line}{why}")),
             }
@@ -203,17 +216,19 @@ impl ImportFile {
         &self.digest
     }
 
-    /// Reads the line of a dead letter as JSON. Fails if it can no longer be read where the scan found it. Other
-    /// changes to the file are not noticed.
+    /// Reads the line of a dead letter as JSON. Fails if it is no longer what the scan found.
     pub(super) fn line(&self, id: Uuid) -> Result<String> {
         let changed = || Error::new(ExitStatus::Failed, "the file changed while it was read");
         let place = self.places.binary_search_by_key(&id, |place| place.id).map_err(|_| changed())?;
-        let LinePosition { start, length, .. } = self.places[place];
+        let LinePosition { start, length, checksum: scanned, .. } = self.places[place];
         let mut bytes = vec![0; length];
         let mut file = self.file.borrow_mut();
         file.seek(SeekFrom::Start(start))
             .and_then(|_| file.read_exact(&mut bytes))
             .map_err(|error| changed().because(error))?;
+        if checksum(&bytes) != scanned {
+            return Err(changed());
+        }
         match &self.columns {
             Some(columns) => columns.json(&bytes).ok().flatten().ok_or_else(changed),
             None => String::from_utf8(bytes).map_err(|error| changed().because(error)),
