@@ -319,6 +319,13 @@ fn every_step_of_the_tour_succeeds() {
     // It ends with the replayed messages, which the worker has processed.
     let (_, end) = tour.stdout.split_once("$ whizbang demo work").unwrap();
     assert!(end.contains("processed") && !end.contains("still waiting"), "{end}");
+    let retried = end.lines().find_map(|line| line.strip_prefix("retried")).unwrap();
+    assert_ne!(retried.trim(), "0", "{end}");
+    assert!(
+        tour.stderr.contains("canary: 0 of 2 messages failed again; the others follow"),
+        "{}",
+        tour.stderr
+    );
 }
 
 /// Saga failure modes, each with SQL that finds the affected checkouts.

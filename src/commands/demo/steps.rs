@@ -8,7 +8,7 @@ pub(super) struct Step {
     pub words: fn(&TourIds) -> Vec<String>,
 }
 
-/// The tour, from the first look at the incident until the replayed messages have been processed.
+/// The tour, from the first look at the incident until the replayed messages have been processed and a canary has passed.
 pub(super) const STEPS: &[Step] = &[
     Step {
         why: "What is wrong? One screen tells what needs you, and what does not.",
@@ -52,6 +52,13 @@ pub(super) const STEPS: &[Step] = &[
     Step {
         why: "What became of the replayed messages?",
         words: |ids| ask(&format!("operation show {} --outcomes", ids.last_operation), []),
+    },
+    Step {
+        why: "In doubt, send a canary first. The worker runs beside this step.",
+        words: |_| {
+            let replay = "replay --type LoyaltyPointsGranted --verdict retry --canary 2 --yes --reason";
+            ask(replay, ["the other service may be back"])
+        },
     },
 ];
 

@@ -1,16 +1,19 @@
 //! The tour, which runs each step as a separate process just as the user would.
 
+use std::cell::Cell;
 use std::env;
 use std::process::Stdio;
 
 use anstyle::{AnsiColor, Style};
 use anyhow::Context;
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 use tokio::signal::unix::{SignalKind, signal};
 
 use super::steps::STEPS;
+use super::work::TIME_LIMIT;
 use crate::demo::incident;
 use crate::demo::server::Server;
+use crate::demo::work::{Until, work};
 use crate::domain::printed;
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
@@ -45,8 +48,10 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
             }
         }
         let mut child = command.spawn().context("cannot run this program")?;
-        let status = tokio::select! {
-            status = child.wait() => status,
+        // A canary waits for its messages to be processed.
+        let needs_worker = words.iter().any(|word| word == "--canary");
+        let succeeded = tokio::select! {
+            succeeded = wait(&mut child, needs_worker.then_some(server)) => succeeded?,
             _ = interrupt.recv() => {
                 // The step got the signal as well and ends by itself; its outcome is on the screen.
                 let _ = child.wait().await;
@@ -54,9 +59,8 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
                     .hint(format!("the demo's server still runs: stop it with {}", command!("demo stop"))));
             }
         };
-        match status {
-            Ok(status) if status.success() => {}
-            _ => failed.push(number + 1),
+        if !succeeded {
+            failed.push(number + 1);
         }
         cast.last_operation = incident::cast(server).await?.last_operation;
     }
@@ -68,6 +72,19 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
     }
     let steps: Vec<String> = failed.iter().map(ToString::to_string).collect();
     Err(Error::new(ExitStatus::Failed, format!("these steps of the tour failed: {}", steps.join(", "))))
+}
+
+/// Waits for a step and returns whether it succeeded. Given a server, the demo's worker runs there meanwhile.
+async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
+    let ended = Cell::new(false);
+    let waiting = async {
+        let status = step.wait().await;
+        ended.set(true);
+        status.is_ok_and(|status| status.success())
+    };
+    let Some(server) = server else { return Ok(waiting.await) };
+    let (succeeded, worked) = tokio::join!(waiting, work(server, Until::Over(TIME_LIMIT), || ended.get()));
+    worked.map(|_| succeeded)
 }
 
 fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {

@@ -37,7 +37,7 @@ pub static KIND: Kind<Tally> = Kind {
 };
 
 /// A safety limit, longer than processing the whole backlog ever takes.
-const TIME_LIMIT: Duration = Duration::from_secs(300);
+pub(super) const TIME_LIMIT: Duration = Duration::from_secs(300);
 
 /// Works for `time`, or until no message can run. Ctrl-C stops early and still prints the report.
 pub(super) async fn work(
