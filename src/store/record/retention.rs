@@ -83,12 +83,8 @@ struct NeededImage {
 /// The ordinals of items whose images are still needed, because their messages are waiting or dead.
 pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
-    let found: Vec<NeededImage> = tx
-        .rows(
-            "look at which images are needed",
-            statement(sql!("record/retention/needed.sql")).bind(ids).bind(chunks),
-        )
-        .await?;
+    let find = statement(sql!("record/retention/needed.sql")).bind(ids).bind(chunks);
+    let found: Vec<NeededImage> = tx.rows("look at which images are needed", find).await?;
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
     for item in found {
         needed.entry((item.operation_id, item.chunk)).or_default().push(item.ordinal);

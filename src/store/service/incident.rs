@@ -3,6 +3,7 @@
 use sqlx::FromRow;
 
 use super::filters::{self, on_dead_letters};
+use super::overview::on_unprocessed;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::window::{Series, Window};
 use crate::error::Result;
@@ -61,17 +62,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<Deaths> {
 
 /// The rows of a table that are unprocessed now, by when they were stored.
 pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> Result<Series> {
-    let sql = match table {
-        WorkTable::Outbox => {
-            concat!(sql!("service/overview/rows_outbox.sql"), sql!("service/incident/backlog.sql"))
-        }
-        WorkTable::Inbox => {
-            concat!(sql!("service/overview/rows_inbox.sql"), sql!("service/incident/backlog.sql"))
-        }
-        WorkTable::Perspective => {
-            concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/incident/backlog.sql"))
-        }
-    };
+    let sql = on_unprocessed(table, sql!("service/incident/backlog.sql"));
     let rows: Vec<PeriodRow> = tx.rows("count the backlog", statement(sql).bind(edges(window))).await?;
     Ok(series(window, &rows, |row| row.count))
 }

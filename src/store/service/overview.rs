@@ -58,20 +58,19 @@ pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
 /// The statements of [`states`].
 pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Inline; 3] {
     let count = |table: WorkTable| {
-        let sql = match table {
-            WorkTable::Outbox => {
-                concat!(sql!("service/overview/rows_outbox.sql"), sql!("service/overview/counts.sql"))
-            }
-            WorkTable::Inbox => {
-                concat!(sql!("service/overview/rows_inbox.sql"), sql!("service/overview/counts.sql"))
-            }
-            WorkTable::Perspective => {
-                concat!(sql!("service/overview/rows_perspective.sql"), sql!("service/overview/counts.sql"))
-            }
-        };
-        Inline::new(sql)
+        Inline::new(on_unprocessed(table, sql!("service/overview/counts.sql")))
             .int(min_attempts)
             .up_to(parts::cut(tx, Part::Outbox).filter(|_| table == WorkTable::Outbox))
     };
     WorkTable::ALL.map(count)
+}
+
+/// Builds a statement on the unprocessed rows of a table.
+pub(super) fn on_unprocessed(table: WorkTable, sql: &str) -> String {
+    let rows = match table {
+        WorkTable::Outbox => sql!("service/overview/rows_outbox.sql"),
+        WorkTable::Inbox => sql!("service/overview/rows_inbox.sql"),
+        WorkTable::Perspective => sql!("service/overview/rows_perspective.sql"),
+    };
+    [rows, sql].concat()
 }
