@@ -101,8 +101,8 @@ fn object_to_left_out<F>(planned: &mut [Planned<F>], given: &[&'static str], lef
             shown.named == named && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
         };
         if let Some(shown) = left_out.iter().find(is_item) {
-            item.objections
-                .push(Objection::new("not-agreed", format!("left out as shown: {}", shown.message)));
+            let why = format!("your yes did not include it; before the question: {}", shown.message);
+            item.objections.push(Objection::new("not-agreed", why));
         }
     }
 }
