@@ -109,7 +109,7 @@ impl Bench {
         let shape = match era {
             "c" => Shape::C,
             "d" => Shape::D,
-            _ => Shape::EPlus,
+            _ => Shape::Complete,
         };
         for (file, _) in whizbang_schema::files(shape) {
             let file = root.join(format!("migrations/whizbang/{file}.sql"));

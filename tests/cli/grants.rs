@@ -193,7 +193,7 @@ async fn a_role_with_the_grants_of_0_1_0_is_told_what_a_newer_service_needs() {
     let db = TestDatabase::new(Era::D).await;
     let (role, url) = granted_by_0_1_0(&db).await;
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
-    let deploy = template::upgrade(Shape::D, Shape::EPlus);
+    let deploy = template::upgrade(Shape::D, Shape::Complete);
     db.execute(&format!("SET search_path = {SCHEMA}; {deploy}")).await;
     let before = db.checksum_wh_tables().await;
     let words = ["replay", "--assume-own", "--allow-out-of-order", &letter];

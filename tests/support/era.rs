@@ -44,7 +44,7 @@ impl Era {
             Self::A | Self::B | Self::C => Shape::C,
             Self::D => Shape::D,
             Self::E => Shape::E,
-            Self::EPlus => Shape::EPlus,
+            Self::EPlus => Shape::Complete,
         }
     }
 

@@ -16,13 +16,15 @@ pub enum Shape {
     E,
     /// December 2026: order inside a stream follows stored positions.
     EPlus,
+    /// December 2026, with every table, column and trigger of the catalog.
+    Complete,
 }
 
 impl Shape {
     /// What an empty database gets.
-    pub const NEWEST: Self = Self::EPlus;
+    pub const NEWEST: Self = Self::Complete;
 
-    const ALL: [Self; 5] = [Self::First, Self::C, Self::D, Self::E, Self::EPlus];
+    const ALL: [Self; 6] = [Self::First, Self::C, Self::D, Self::E, Self::EPlus, Self::Complete];
 
     /// The marker that this shape's last files write to wh_schema_versions.
     fn mark(self) -> &'static str {
@@ -32,6 +34,7 @@ impl Shape {
             Self::D => "stand-alone-d",
             Self::E => "stand-alone-e",
             Self::EPlus => "stand-alone-e-plus",
+            Self::Complete => "stand-alone-e-plus-2",
         }
     }
 
@@ -46,7 +49,8 @@ impl Shape {
             Self::First | Self::C => "August 2026",
             Self::D => "October 2026",
             Self::E => "November 2026",
-            Self::EPlus => "December 2026",
+            Self::EPlus => "early December 2026",
+            Self::Complete => "December 2026",
         }
     }
 }
@@ -91,6 +95,17 @@ const FILES: &[File] = files! {
         "23_completions";
     EPlus: "24_positions",
         "25_claims_by_position";
+    Complete: "26_collective_progress",
+        "27_stream_lifecycle",
+        "28_event_store_triggers",
+        "29_projections_by_version",
+        "30_store_by_lifecycle",
+        "31_completion_evidence",
+        "32_working_instances",
+        "33_roles_and_partition_map",
+        "34_claims_by_map",
+        "35_maintenance_of_exhausted_rows",
+        "36_remaining_catalog";
 };
 
 /// Name and text of each file up to a shape, in the order in which they are run.

@@ -60,7 +60,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    let upgrade = upgrade(Shape::D, Shape::EPlus);
+    let upgrade = upgrade(Shape::D, Shape::Complete);
     db.execute(&format!("SET lock_timeout = '10s'; SET search_path = orders_svc, public; {upgrade}")).await;
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [50, 50, 0, 0, 0]);
