@@ -120,12 +120,17 @@ impl Context<'_> {
         Ok(Actor { name, os_user, host, within, environment: self.settings.environment_name() })
     }
 
-    /// Warns of tables and columns that this program does not know, because what it printed may lack them.
-    pub fn warn_of_unknown_schema(&mut self) {
-        let unknown: Vec<&str> = self.store.unknown().iter().map(String::as_str).collect();
-        if !unknown.is_empty() {
-            let unknown = unknown.join(", ");
-            self.console.warn(&format!("this version does not know {unknown}: see {}", command!("doctor")));
+    /// Warns if the result may be incomplete because of unknown schema objects or missing grants. `doctor` has the
+    /// details.
+    pub fn warn_of_schema(&mut self) {
+        let doctor = command!("doctor");
+        if !self.store.unknown().is_empty() {
+            self.console
+                .warn(&format!("the schema has objects that this version doesn't know; see {doctor}"));
+        }
+        if !self.store.denied().is_empty() {
+            self.console
+                .warn(&format!("some checks were skipped because this role lacks grants; see {doctor}"));
         }
     }
 }

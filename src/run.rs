@@ -119,7 +119,7 @@ fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: 
         Err(error) if is_overview => Err(welcome(error, &context.settings.target)),
         // `doctor` includes this warning in its report.
         Ok(status) if !is_doctor => {
-            context.warn_of_unknown_schema();
+            context.warn_of_schema();
             Ok(status)
         }
         result => result,

@@ -20,6 +20,9 @@ pub(super) async fn change<V: Verb>(
     on_locked: OnLocked,
 ) -> Result<Vec<Outcome>> {
     let Claim { ordinals, ids, table } = claim;
+    if verb.action().changes_the_service() {
+        tx.require_usable_schema().await?;
+    }
     verb.begin(*table);
     let locks = verb.lock(tx, ids, on_locked).await?;
     let mut planned = verb.plan(tx, ids).await?;

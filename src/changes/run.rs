@@ -249,6 +249,10 @@ impl<'a> Change<'a> {
             return Err(Error::usage(format!("'{word}' is not an id"))
                 .hint("what is planned as one operation needs every id to be one"));
         }
+        if self.applies_now && verb.action().changes_the_service() {
+            // Fail before a plan is stored that could not be applied.
+            tx.require_usable_schema().await?;
+        }
         let count = choose(tx, &chosen.members, verb.action()).await?;
         if let Strategy::Agreed(shown) = strategy {
             let mut claims = take_all(tx).await?;

@@ -89,7 +89,7 @@ impl<'a> Fleet<'a> {
             let mut console = Console::recording(layout.clone(), input.clone());
             let result = launch.run(&mut console, async |context| {
                 let value = question(context).await?;
-                context.warn_of_unknown_schema();
+                context.warn_of_schema();
                 context.adopt_server_clock();
                 Ok((value, context.now(), with_left_out(Summary::new(), &context.store)))
             });

@@ -1,6 +1,7 @@
 //! `whizbang doctor`: what is wrong or doubtful about the server, the session and each service.
 
 mod finding;
+mod grants;
 mod run;
 mod server;
 mod service;

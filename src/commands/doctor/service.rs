@@ -1,20 +1,21 @@
 //! Checks of one service.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::finding::{Finding, Status, isolated};
+use super::grants;
 use crate::context::Context;
 use crate::domain::diagnosis::Circumstances;
 use crate::domain::diagnosis::InstanceFacts;
 use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
-use crate::error::Result;
+use crate::error::{ExitStatus, Result};
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::doctor::{self, Function, Indexes, OddRows, REQUIRED, Twins};
 use crate::store::service::instances;
 use crate::store::service::parts::{self, Part};
-use crate::store::service::privileges::{self, Privilege};
+use crate::store::service::privileges;
 use crate::store::service::streams::{self, BlockedFilter};
 
 /// The time limit for a search without an index.
@@ -22,7 +23,7 @@ const SCAN_LIMIT: Duration = Duration::from_secs(2);
 
 /// Checks a service, using a separate transaction for each check.
 pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Finding>> {
-    let store = &mut context.store;
+    let Context { store, settings, .. } = context;
     let mut findings = Vec::new();
 
     let found = store.read_of(service, async |tx| Ok(tx.capabilities().clone())).await;
@@ -31,15 +32,17 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
     if !unknown.is_empty() {
         let tried = store.try_out(service).await;
         findings
-            .extend(isolated("unknown-schema", tried.map(|wrong| vec![unknown_schema(&unknown, wrong)]))?);
+            .extend(isolated("unknown-schema", unknown_schema(&unknown, tried).map(|found| vec![found]))?);
     }
     let dead_letters = store.read_of(service, async |tx| Ok(tx.capabilities().dead_letters())).await;
     let dead_letters = dead_letters.unwrap_or_default();
 
     let found = store.read_of(service, async |tx| doctor::functions(tx).await).await;
     findings.extend(isolated("functions", found.map(|found| functions(&found, dead_letters)))?);
-    let found = store.read_of(service, async |tx| privileges::needed(tx).await).await;
-    findings.extend(isolated("privileges", found.map(|found| verbs(&found)))?);
+    let configured =
+        privileges::configured_sql(&settings.sagas.shown().value, &settings.invariants.shown().value);
+    let found = store.read_of(service, async |tx| grants::check(tx, &configured).await).await;
+    findings.extend(isolated("privileges", found)?);
     let found = store.read_of(service, async |tx| doctor::indexes(tx).await).await;
     findings.extend(isolated("indexes", found.map(|found| indexes(&found)))?);
     let found = store
@@ -91,21 +94,21 @@ fn era(capabilities: &Capabilities) -> Finding {
         .remedy("upgrade the service's Whizbang library to June 2026 or later; until then a failing row is tried again without end")
 }
 
-/// Reports an unknown schema. `wrong` says what went wrong when the service's functions were tried out.
-fn unknown_schema(unknown: &str, wrong: Option<String>) -> Finding {
-    let text = format!("this version does not know {unknown}");
-    match wrong {
-        None => Finding::new(
-            Status::Warning,
-            "unknown-schema",
-            format!("{text}; the service's functions still do what it expects"),
-        ),
-        Some(wrong) => {
-            Finding::new(Status::Problem, "unknown-schema", format!("{text}, and in a trial {wrong}"))
-                .remedy("changes are refused unless you give `--allow-unknown-schema`")
+/// Reports unknown objects. `tried` has what went wrong in the trial of the service's functions, if anything.
+fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Finding> {
+    let finding = |status, trial: &str| {
+        Finding::new(status, "unknown-schema", format!("this version doesn't know {unknown}; {trial}"))
+    };
+    let finding = match tried {
+        Ok(None) => finding(Status::Warning, "the service's functions still work as expected"),
+        Ok(Some(wrong)) => finding(Status::Problem, &format!("in a trial {wrong}"))
+            .remedy("changes are refused unless you use `--allow-unknown-schema`"),
+        Err(error) if error.status() == ExitStatus::Forbidden => {
+            finding(Status::Warning, "a read-only session can't test the service's functions")
         }
-    }
-    .remedy("use a newer version of this program, which may know the schema")
+        Err(error) => return Err(error),
+    };
+    Ok(finding.remedy("a newer version of whizbang may support this schema"))
 }
 
 fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
@@ -137,44 +140,6 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
     findings
 }
 
-/// One finding for all verbs that are allowed, and one for each that is not.
-fn verbs(needed: &[Privilege]) -> Vec<Finding> {
-    let mut lacking: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
-    for privilege in needed {
-        let verb = lacking.entry(&privilege.verb).or_default();
-        if !privilege.held {
-            verb.insert(format!("{} on {}", privilege.privilege, privilege.object));
-        }
-    }
-    // Every verb except `audit` also needs the privileges for reading.
-    let reading = lacking.get("read").cloned().unwrap_or_default();
-    let allowed: Vec<&str> = lacking
-        .iter()
-        .filter(|(verb, lacks)| lacks.is_empty() && (**verb == "audit" || reading.is_empty()))
-        .map(|(verb, _)| *verb)
-        .collect();
-    let mut findings = Vec::new();
-    if !allowed.is_empty() {
-        findings.push(Finding::ok("privileges", format!("allowed: {}", allowed.join(", "))));
-    }
-    for (verb, lacks) in lacking.iter().filter(|(verb, _)| !allowed.contains(verb)) {
-        let shown: Vec<&str> = lacks.union(&reading).map(String::as_str).take(3).collect();
-        let more = lacks.union(&reading).count().saturating_sub(shown.len());
-        let more = if more > 0 { format!(" and {more} more") } else { String::new() };
-        let (status, approver) = match *verb {
-            // An operator does not have to be an approver too.
-            privileges::APPROVE => (Status::Note, " --approver"),
-            privileges::RING => (Status::Note, ""),
-            _ => (Status::Warning, ""),
-        };
-        findings.push(
-            Finding::new(status, "privileges", format!("{verb} lacks {}{more}", shown.join(", ")))
-                .remedy(format!("ask for what {} prints", command!("migrate grants --role NAME{approver}"))),
-        );
-    }
-    findings
-}
-
 fn indexes(indexes: &Indexes) -> Vec<Finding> {
     let mut findings: Vec<Finding> = indexes
         .missing
@@ -185,13 +150,23 @@ fn indexes(indexes: &Indexes) -> Vec<Finding> {
         })
         .collect();
     findings.extend(indexes.invalid.iter().map(|name| {
-        Finding::new(Status::Warning, "indexes", format!("index {name} is invalid: a build of it failed"))
-            .remedy(format!("REINDEX INDEX CONCURRENTLY {name};"))
+        let (text, verb) = match is_reindex_leftover(name) {
+            true => ("was left behind by an interrupted REINDEX", "DROP"),
+            false => ("is invalid because its build failed", "REINDEX"),
+        };
+        Finding::new(Status::Warning, "indexes", format!("index {name} {text}"))
+            .remedy(format!("{verb} INDEX CONCURRENTLY {name};"))
     }));
     if findings.is_empty() {
         findings.push(Finding::ok("indexes", "every query has its index"));
     }
     findings
+}
+
+/// Whether the name is that of a copy which `REINDEX CONCURRENTLY` makes, such as `idx_ccnew` or `idx_ccold1`.
+fn is_reindex_leftover(name: &str) -> bool {
+    let name = name.trim_end_matches('"').trim_end_matches(|c: char| c.is_ascii_digit());
+    name.ends_with("_ccnew") || name.ends_with("_ccold")
 }
 
 fn live(instances: &[InstanceFacts]) -> Finding {

@@ -26,7 +26,13 @@ impl Grants {
         if self.role.trim().is_empty() || crate::domain::tools::text::contains_control(&self.role) {
             return Err(Error::usage("--role is empty or has control characters"));
         }
-        let services = context.store.read_each(async |tx| privileges::needed(tx).await).await?;
+        let unknown = "which tables the configured sagas and invariants use";
+        let Context { settings, store, .. } = context;
+        let configured = privileges::configured_sql(
+            &settings.sagas.known(unknown)?.value,
+            &settings.invariants.known(unknown)?.value,
+        );
+        let services = store.read_each(async |tx| privileges::needed(tx, &configured).await).await?;
         let needed: Vec<_> = services.into_iter().flatten().collect();
         if !privileges::cover_our_schema(&needed) {
             context.console.warn(&format!(

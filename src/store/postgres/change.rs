@@ -10,6 +10,7 @@ use uuid::Uuid;
 
 use super::failure::failure;
 use super::read::ReadTx;
+use super::session::Trust;
 use super::statement::Statement;
 use crate::domain::change::{Action, Actor};
 use crate::error::{ExitStatus, Result};
@@ -62,6 +63,7 @@ pub struct AuditedTx<'c> {
     recorded: BTreeSet<i32>,
     /// The server's transaction id, used to look up the result of a lost commit. Set once there is something to commit.
     pub(in crate::store) xid: Option<String>,
+    pub(in crate::store) trust: Trust,
 }
 
 impl<'c> Deref for AuditedTx<'c> {
@@ -82,7 +84,8 @@ impl<'c> AuditedTx<'c> {
     /// Pass `Mode::Apply` also if the caller manages the transaction and commits it with the record.
     pub(in crate::store) fn of(read: ReadTx<'c>, request: &Request, mode: Mode) -> Self {
         let (operation_id, parameters) = (request.operation_id, request.parameters.clone());
-        Self { read, operation_id, parameters, mode, chunk: None, recorded: BTreeSet::new(), xid: None }
+        let (recorded, trust) = Default::default();
+        Self { read, operation_id, parameters, mode, chunk: None, recorded, xid: None, trust }
     }
 
     pub fn operation_id(&self) -> Uuid {

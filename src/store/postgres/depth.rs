@@ -1,9 +1,10 @@
 //! How much of a very large table a store reads, and what it has left out. `service/parts.rs` chooses the parts.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::BTreeMap;
 
 use uuid::Uuid;
+
+use super::notes::Notes;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Depth {
@@ -19,7 +20,7 @@ pub(in crate::store) struct Bounds {
     pub depth: Depth,
     /// Where scans stop, by column.
     pub cuts: BTreeMap<&'static str, Cut>,
-    left_out: Arc<Mutex<BTreeSet<String>>>,
+    left_out: Notes,
 }
 
 impl Bounds {
@@ -28,11 +29,11 @@ impl Bounds {
     }
 
     pub fn leave_out(&self, what: String) {
-        self.left_out.lock().unwrap_or_else(PoisonError::into_inner).insert(what);
+        self.left_out.insert(what);
     }
 
     pub fn left_out(&self) -> Vec<String> {
-        self.left_out.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+        self.left_out.to_vec()
     }
 }
 

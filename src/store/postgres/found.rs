@@ -34,6 +34,6 @@ pub struct Capabilities {
     pub operator_retention: bool,
     /// This role may read the operation records.
     pub operations_readable: bool,
-    /// The service's newer tables that this role may read. Its grants may predate them.
-    pub late_tables_readable: BTreeSet<String>,
+    /// The service's tables that this role may read, and the functions that it may call.
+    pub granted: BTreeSet<String>,
 }

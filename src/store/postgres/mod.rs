@@ -11,6 +11,7 @@ pub(super) mod found;
 pub(super) mod instant;
 pub mod named_lock;
 pub mod names;
+pub(super) mod notes;
 mod pooler;
 pub(super) mod progress;
 pub(super) mod read;

@@ -14,6 +14,7 @@ use super::batch::Inline;
 use super::depth::Bounds;
 use super::failure::failure;
 use super::found::Capabilities;
+use super::notes::Notes;
 use super::session::{Fit, Limits, settings};
 use super::statement::Statement;
 use crate::domain::tools::instant::Instant as Time;
@@ -48,6 +49,8 @@ pub struct ReadTx<'c> {
     /// A failure aborted the transaction.
     pub(in crate::store) broken: bool,
     pub(in crate::store) bounds: Bounds,
+    /// The tables and functions that optional checks were not allowed to use.
+    pub(in crate::store) denied: Notes,
 }
 
 /// Reads a domain type from the columns of the same names; the domain itself does not know the database.

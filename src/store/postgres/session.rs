@@ -15,6 +15,7 @@ use super::depth::{Bounds, Depth};
 use super::failure::failure;
 use super::found::Capabilities;
 use super::names::quoted;
+use super::notes::Notes;
 use super::progress::{Backend, Progress};
 use super::read::ReadTx;
 use crate::domain::scope::Scope;
@@ -75,6 +76,7 @@ pub struct Store {
     bounds: Bounds,
     /// The unknown schema objects that transactions have found so far.
     unknown: BTreeSet<String>,
+    denied: Notes,
 }
 
 /// What a transaction may do.
@@ -108,6 +110,7 @@ impl Store {
             trust: Trust::default(),
             bounds: Bounds::default(),
             unknown: BTreeSet::new(),
+            denied: Notes::default(),
         }
     }
 
@@ -116,6 +119,7 @@ impl Store {
         let scope = self.scope.clone();
         Self {
             trust: self.trust.clone(),
+            denied: self.denied.clone(),
             progress: self.progress.another(),
             ..Self::asking(self.target().clone(), self.limits, scope, self.probe)
         }
@@ -133,6 +137,11 @@ impl Store {
     /// The objects that this program does not know in the schemas used so far.
     pub fn unknown(&self) -> &BTreeSet<String> {
         &self.unknown
+    }
+
+    /// The tables and functions for which checks were skipped so far, because the role has no grant for them.
+    pub fn denied(&self) -> Vec<String> {
+        self.denied.to_vec()
     }
 
     /// Sets how much of very large tables is read from now on, and forgets what was left out before.
@@ -233,7 +242,7 @@ impl Store {
         let bounds = if access == Access::Read { self.bounds.clone() } else { Bounds::default() };
         let progress = self.progress.clone();
         self.connection().await?;
-        let Self { connection: Some(connection), server_now, unknown, probe, .. } = self else {
+        let Self { connection: Some(connection), server_now, unknown, denied, probe, .. } = self else {
             return Err(Error::bug("the connection is gone"));
         };
         let begin = match access {
@@ -253,6 +262,7 @@ impl Store {
             answers: Answers::default(),
             broken: false,
             bounds,
+            denied: denied.clone(),
         };
         if access == Access::Write {
             tx.settle().await?;

@@ -176,7 +176,7 @@ impl Store {
         if error.status() != ExitStatus::Forbidden {
             return error;
         }
-        let missing = self.read(async |tx| privileges::missing(tx, action.name()).await).await;
+        let missing = self.read(async |tx| privileges::missing_for(tx, action.name()).await).await;
         missing
             .unwrap_or_default()
             .into_iter()
@@ -196,11 +196,9 @@ impl Store {
         let read = self.begin(schema.as_deref(), access).await?;
         progress.changing(request.operation_id);
         let mut tx = AuditedTx::of(read, request, mode);
+        tx.trust = trust;
         require_service(tx.capabilities(), schema.as_deref())?;
         tx.capabilities().require_approvals()?;
-        if request.action.changes_the_service() {
-            trust.require(&mut tx).await?;
-        }
         let value = work(&mut tx).await?;
         if tx.mode == Mode::DryRun {
             sqlx::raw_sql("SET CONSTRAINTS ALL IMMEDIATE")

@@ -247,6 +247,7 @@ impl Store {
         let settings = session::settings(&capabilities, limits);
         let mut tx = ReadTx {
             bounds: Bounds::default(),
+            denied: Default::default(),
             settings,
             connection: &mut transaction,
             capabilities,
@@ -277,6 +278,7 @@ impl Store {
         let settings = session::settings(&capabilities, limits);
         let mut read = ReadTx {
             bounds: Bounds::default(),
+            denied: Default::default(),
             settings,
             connection: &mut transaction,
             capabilities,

@@ -4,6 +4,7 @@ use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::printed::command;
 use crate::error::{Error, Result};
 pub use crate::store::postgres::found::Capabilities;
+use crate::store::postgres::read::ReadTx;
 
 /// The columns needed to put a row back. Every era has them.
 const MAPPED: [(&str, &[&str]); 3] = [
@@ -56,7 +57,7 @@ impl Capabilities {
     /// Whether a recently added table exists and this role may read it. Optional parts of a report check this, so that
     /// outdated grants do not fail the whole report.
     pub fn reads(&self, table: &str) -> bool {
-        self.table(table) && self.late_tables_readable.contains(table)
+        self.table(table) && self.granted.contains(table)
     }
 
     pub(in crate::store) fn columns(&self, table: &str) -> impl Iterator<Item = &str> {
@@ -198,6 +199,27 @@ impl Capabilities {
         }
         Err(Error::schema("schema 'whizbang_operator', which keeps the record of every change, is missing")
             .hint(run_migrations()))
+    }
+}
+
+impl ReadTx<'_> {
+    /// Whether an optional check can read `table`. If the table exists but the role has no grant for it, the check is
+    /// noted as skipped, and the command ends with one warning.
+    pub fn can_check(&self, table: &str) -> bool {
+        self.capabilities.table(table) && self.is_granted(table)
+    }
+
+    /// Like [`can_check`](Self::can_check), for a check that calls a function of the service.
+    pub fn can_call(&self, function: &str) -> bool {
+        self.capabilities.function(function) && self.is_granted(&format!("{function}()"))
+    }
+
+    fn is_granted(&self, object: &str) -> bool {
+        let granted = self.capabilities.granted.contains(object);
+        if !granted {
+            self.denied.insert(object.to_owned());
+        }
+        granted
     }
 }
 

@@ -188,7 +188,7 @@ fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
         operator_retention: relations
             .iter()
             .any(|relation| (relation.schema.as_str(), relation.relation.as_str()) == PRUNED),
-        late_tables_readable: relations
+        granted: relations
             .iter()
             .filter(|relation| {
                 Some(relation.schema.as_str()) == chosen && relation.usable && relation.readable

@@ -155,8 +155,12 @@ pub const KNOWN: [(&str, &[&str]); 5] = [
     ),
 ];
 
-/// The known triggers on those tables.
-pub const TRIGGERS: [&str; 3] = [
+/// The known triggers on those tables (facts §1.16).
+pub const TRIGGERS: [&str; 7] = [
+    "trg_wh_collective_progress_abandon",
+    "trg_wh_collective_progress_forget",
+    "trg_wh_collective_progress_recovered",
+    "wh_perspective_events_fill_stream_version_trg",
     "wh_inbox_fill_source_defaults_trg",
     "trg_wh_dead_letters_notify",
     "trg_wh_dead_letters_settle_superseded_recovery",

@@ -6,6 +6,9 @@ use std::fmt::Write;
 use sqlx::FromRow;
 
 use super::campaigns::RELEASE;
+use crate::domain::invariant::{Invariant, Query};
+use crate::domain::saga::Definition;
+use crate::domain::saga::call::{Call, Callee};
 use crate::error::Result;
 use crate::store::postgres::failure::RULE;
 use crate::store::postgres::names::quoted;
@@ -42,6 +45,9 @@ const REPAIR_VERBS: [&str; 3] = ["compensate", "complete", "reconcile"];
 /// Verbs that write findings.
 const FINDING_VERBS: [&str; 2] = ["invariant check", "finding resolve"];
 
+/// The verb for reading the service's tables, which all other verbs need too.
+pub const READ: &str = "read";
+
 /// The verb for approving plans. An approver needs no other verb.
 pub const APPROVE: &str = "approve";
 
@@ -60,7 +66,17 @@ pub enum Purpose {
 }
 
 impl Purpose {
-    fn covers(self, verb: &str) -> bool {
+    /// The purposes that the session's role was set up for, judging by one privilege that only each of them has.
+    pub fn of_role(privileges: &[Privilege]) -> Vec<Self> {
+        let holds = |verb: &str, privilege: &str| {
+            privileges.iter().any(|one| one.held && one.verb == verb && one.privilege == privilege)
+        };
+        let further = [(Self::Acting, holds("park", "UPDATE")), (Self::Approving, holds(APPROVE, "EXECUTE"))];
+        let further = further.into_iter().filter_map(|(purpose, holds)| holds.then_some(purpose));
+        [Self::Looking].into_iter().chain(further).collect()
+    }
+
+    pub fn covers(self, verb: &str) -> bool {
         match verb {
             "read" | "audit" => true,
             APPROVE => self == Self::Approving,
@@ -93,6 +109,10 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
         table(verb, "wh_dead_letters", &["INSERT", "UPDATE"]);
     }
     table("replay", "wh_message_deduplication", &["UPDATE"]);
+    table("undo", "wh_perspective_cursors", &["UPDATE"]);
+    for verb in ["undo", "restore", "import"] {
+        table(verb, "wh_collective_apply_progress", &["INSERT", "UPDATE", "DELETE"]);
+    }
     WORK.iter().for_each(|name| table("undo", name, &["INSERT", "UPDATE", "DELETE"]));
     table("undo", "wh_dead_letters", &["INSERT", "UPDATE", "DELETE"]);
     table("undo", "wh_message_deduplication", &["UPDATE"]);
@@ -161,21 +181,57 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     needs
 }
 
+/// SQL from the configuration file, with the verb that runs it.
+pub type ConfiguredSql<'a> = (&'static str, &'a str);
+
+/// Collects the SQL of sagas and invariants.
+pub fn configured_sql<'a>(sagas: &'a [Definition], invariants: &'a [Invariant]) -> Vec<ConfiguredSql<'a>> {
+    let sql_of = |call: &'a Call| match &call.what {
+        Callee::Sql(sql) => Some(sql.as_str()),
+        Callee::Command(_) => None,
+    };
+    let mut found = Vec::new();
+    for saga in sagas {
+        let probes = saga.probes.iter().filter_map(|probe| sql_of(&probe.call));
+        let queries = [saga.query.as_str()].into_iter().chain(saga.steps.as_deref()).chain(probes);
+        found.extend(queries.map(|sql| (READ, sql)));
+        for (verb, repair) in [("compensate", &saga.compensate), ("complete", &saga.complete)] {
+            found.extend(repair.as_ref().and_then(sql_of).map(|sql| (verb, sql)));
+        }
+    }
+    for invariant in invariants {
+        if let Query::Configured(sql) = &invariant.query {
+            found.push((READ, sql));
+        }
+    }
+    found
+}
+
 /// Lists the privileges that each verb needs on this service, and whether the session's role has them.
-pub async fn needed(tx: &mut ReadTx<'_>) -> Result<Vec<Privilege>> {
+///
+/// The service's tables can't be read in this transaction afterwards.
+pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Result<Vec<Privilege>> {
+    let doing = "look at the privileges";
+    tx.control(doing, sql!("service/privileges/qualify_names.sql")).await?;
     let needs = needs(tx.capabilities().dead_letters());
     let column = |pick: fn(&(&'static str, &'static str, &'static str, &'static str)) -> &'static str| {
         needs.iter().map(pick).collect::<Vec<_>>()
     };
     let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
     let needed = statement(sql!("service/privileges/needed.sql"))
-        .bind(service)
+        .bind(service.clone())
         .bind(shared)
         .bind(column(|need| need.0))
         .bind(column(|need| need.1))
         .bind(column(|need| need.2))
         .bind(column(|need| need.3));
-    tx.rows("look at the privileges", needed).await
+    let mut privileges: Vec<Privilege> = tx.rows(doing, needed).await?;
+    if !configured.is_empty() {
+        let (verbs, sql): (Vec<&str>, Vec<&str>) = configured.iter().copied().unzip();
+        let needed = statement(sql!("service/privileges/configured.sql")).bind(service).bind(verbs).bind(sql);
+        privileges.extend(tx.rows::<Privilege>(doing, needed).await?);
+    }
+    Ok(privileges)
 }
 
 /// Whether any of the privileges are on our own schema.
@@ -198,12 +254,22 @@ struct Role {
     role: String,
 }
 
+/// The role that the session acts as.
+pub async fn role(tx: &mut ReadTx<'_>) -> Result<String> {
+    let ask = statement(sql!("service/privileges/role.sql"));
+    Ok(tx.row::<Role>("ask who is connected", ask).await?.role)
+}
+
 /// Returns the GRANT statements that the session's role still needs for a verb.
-pub async fn missing(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
-    let Role { role } =
-        tx.row("ask who is connected", statement(sql!("service/privileges/role.sql"))).await?;
-    let needed = needed(tx).await?;
-    let lacking = needed.iter().filter(|one| !one.held && [verb, "read", "audit"].contains(&&*one.verb));
+pub async fn missing_for(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
+    let role = role(tx).await?;
+    let needed = needed(tx, &[]).await?;
+    Ok(missing(needed.iter().filter(|one| [verb, READ, "audit"].contains(&&*one.verb)), &role))
+}
+
+/// Returns the GRANT statements for those of the privileges that the role lacks, in as few statements as possible.
+pub fn missing<'a>(privileges: impl Iterator<Item = &'a Privilege>, role: &str) -> Vec<String> {
+    let lacking = privileges.filter(|one| !one.held);
     let mut objects: Vec<(String, String, Vec<&str>)> = Vec::new();
     for (kind, object, privileges) in by_object(lacking) {
         match objects.iter_mut().find(|(of, same, _)| *of == kind && *same == privileges) {
@@ -211,13 +277,13 @@ pub async fn missing(tx: &mut ReadTx<'_>, verb: &str) -> Result<Vec<String>> {
             None => objects.push((kind, privileges, vec![object])),
         }
     }
-    let role = quoted(&role);
-    Ok(objects
+    let role = quoted(role);
+    objects
         .into_iter()
         .map(|(kind, privileges, objects)| {
             format!("GRANT {privileges} ON {kind} {} TO {role};", objects.join(", "))
         })
-        .collect())
+        .collect()
 }
 
 /// Groups privileges into (kind, object, privileges), spelled as in a GRANT.

@@ -40,6 +40,7 @@ impl Store {
         let (mut from, mut held) = (i32::MIN, 0);
         loop {
             let reserve = async |tx: &mut AuditedTx<'_>| {
+                tx.require_usable_schema().await?;
                 let text = format!("{RESERVED} {}", request.operation_id);
                 let entry = Entry { actor: &request.actor.name, text: &text };
                 let portion = reservations::reserve(tx, from, PORTION, entry).await?;

@@ -9,9 +9,8 @@ SELECT (extract(epoch FROM pg_catalog.now()) * 1000000)::bigint AS now, pg_catal
 SELECT c.relnamespace::pg_catalog.regnamespace::text AS schema, c.relname::text AS relation,
        -- Name resolution silently skips a schema without USAGE.
        pg_catalog.has_schema_privilege(c.relnamespace, 'USAGE') AS usable,
-       -- Check access to our record and to recently added tables, for which a role may lack grants. For other tables,
-       -- the statements report the error themselves.
-       c.relname = ANY ('{operations, items, wh_partition_ownership, wh_dlq_probe_campaigns}'::name[]) AND pg_catalog.has_table_privilege(c.oid, 'SELECT') AS readable,
+       -- A role's grants may be older than a table or function.
+       pg_catalog.has_table_privilege(c.oid, 'SELECT') AS readable,
        CASE WHEN c.relname = ANY ('{
            wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_dead_letters, wh_event_store,
            wh_message_deduplication, wh_receptor_processing, wh_schedule_runs, wh_schema_versions
@@ -33,12 +32,18 @@ WHERE c.relname = ANY ('{
     wh_dead_letters, wh_dlq_probe_campaigns, wh_stack_frames, wh_stack_links, wh_event_store, wh_event_body,
     wh_message_deduplication, wh_message_associations, wh_receptor_processing, wh_schedules, wh_schedule_runs,
     wh_service_instances, wh_instance_evictions, wh_service_config, wh_settings, wh_schema_versions,
-    wh_schema_migrations, wh_partition_ownership, operations, items, approvals, findings, repairs, pruned,
+    wh_schema_migrations, wh_partition_ownership, wh_stream_purge_markers, wh_stream_lifecycle,
+    wh_archive_restore_requests, wh_receptor_handled, wh_receptor_handled_coverage, wh_perspective_applied,
+    wh_collective_apply_progress,
+    operations, items, approvals, findings, repairs, pruned,
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx
 }'::name[])
 UNION ALL
 -- The service functions that the program adapts to.
 SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
-       pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), false, NULL, NULL, NULL
+       pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), pg_catalog.has_function_privilege(p.oid, 'EXECUTE'),
+       NULL, NULL, NULL
 FROM pg_catalog.pg_proc AS p
-WHERE p.proname = ANY ('{wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort}'::name[]);
+WHERE p.proname = ANY ('{
+    wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows
+}'::name[]);

@@ -6,27 +6,32 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
+use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
+use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::session::{Access, Store, Trust};
+use crate::store::postgres::session::{Access, Store};
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::columns::TableSql;
 
-impl Trust {
-    /// Fails if the schema has unknown objects and does not pass the trial.
-    pub async fn require(&self, tx: &mut ReadTx<'_>) -> Result<()> {
-        if self.is_given() || tx.capabilities().unknown.is_empty() {
+impl AuditedTx<'_> {
+    /// Fails if the schema has unknown objects and does not pass the trial. Call this before changing the service's
+    /// tables. Planning and approving don't, because the trial needs write privileges.
+    pub async fn require_usable_schema(&mut self) -> Result<()> {
+        if self.trust.is_given() || self.capabilities().unknown.is_empty() {
             return Ok(());
         }
-        match run(tx).await? {
-            None => self.give(),
+        match run(self).await? {
+            None => self.trust.give(),
             Some(wrong) => {
-                let unknown = tx.capabilities().unknown.join(", ");
-                return Err(Error::schema(format!(
-                    "this version does not know {unknown}, and in a trial {wrong}"
-                ))
-                .hint("use a newer version of this program, which may know the schema")
-                .hint("or go on with `--allow-unknown-schema` when you know that it does no harm"));
+                let message =
+                    format!("the schema has objects that this version doesn't know, and in a trial {wrong}");
+                return Err(Error::schema(message)
+                    .hint(format!(
+                        "{} lists them; a newer version of whizbang may support them",
+                        command!("doctor")
+                    ))
+                    .hint("if you know that they are harmless, use `--allow-unknown-schema`"));
             }
         }
         Ok(())

@@ -1,0 +1,48 @@
+//! Checks the role's privileges against what `migrate grants` prints for its kind of role.
+
+use std::collections::BTreeSet;
+
+use super::finding::{Finding, Status};
+use crate::domain::printed::command;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::privileges::{self, ConfiguredSql, Privilege, Purpose};
+
+const CHECK: &str = "privileges";
+
+pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Result<Vec<Finding>> {
+    let role = privileges::role(tx).await?;
+    let needed = privileges::needed(tx, configured).await?;
+    let purposes = Purpose::of_role(&needed);
+    let (expected, other): (Vec<&Privilege>, Vec<&Privilege>) =
+        needed.iter().partition(|one| purposes.iter().any(|purpose| purpose.covers(&one.verb)));
+    let lacking = verbs(needed.iter().filter(|one| !one.held));
+    let allowed = &verbs(expected.iter().copied()) - &lacking;
+
+    let mut findings = Vec::new();
+    if !allowed.is_empty() {
+        findings.push(Finding::ok(CHECK, format!("allowed: {}", list(&allowed))));
+    }
+    let incomplete = verbs(expected.iter().copied().filter(|one| !one.held));
+    if !incomplete.is_empty() {
+        let finding =
+            Finding::new(Status::Warning, CHECK, format!("grants are missing for: {}", list(&incomplete)));
+        findings.push(
+            privileges::missing(expected.into_iter(), &role).into_iter().fold(finding, Finding::remedy),
+        );
+    }
+    if !purposes.contains(&Purpose::Acting) && !other.is_empty() {
+        let grants = command!("migrate grants --role NAME");
+        let text = format!("this role can't change messages; {grants} prints the grants for that");
+        findings.push(Finding::ok(CHECK, text));
+    }
+    Ok(findings)
+}
+
+fn verbs<'a>(privileges: impl Iterator<Item = &'a Privilege>) -> BTreeSet<&'a str> {
+    privileges.map(|one| one.verb.as_str()).collect()
+}
+
+fn list(verbs: &BTreeSet<&str>) -> String {
+    Vec::from_iter(verbs.iter().copied()).join(", ")
+}
