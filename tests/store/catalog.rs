@@ -1,34 +1,35 @@
 //! The statements against the catalogs: every .sql file is prepared on every era that has what it needs, and each
-//! fixture has the columns and functions that the real schema of its era had (tests/fixtures/catalogs).
+//! fixture has the tables, triggers and functions that the real schema of its era had (tests/fixtures/catalogs).
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
-use sqlx::{AssertSqlSafe, Executor, FromRow, SqlSafeStr};
+use sqlx::{AssertSqlSafe, Executor, FromRow, PgConnection, SqlSafeStr};
 use uuid::Uuid;
 use whizbang::testing::shapes::{Capabilities, fit};
 
 use crate::approvals::store;
-use crate::on_every_era_and_e;
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::{on_every_era, on_every_era_and_e};
 
-on_every_era_and_e!(
+on_every_era!(
     a_fixture_has_the_columns_of_its_era,
+    a_fixture_has_the_triggers_of_its_era,
     a_fixture_has_the_functions_of_its_era,
-    a_second_session_waits_for_a_locked_row,
 );
+on_every_era_and_e!(a_second_session_waits_for_a_locked_row);
 
-fn sql_files(folder: &Path) -> Vec<PathBuf> {
+fn files(folder: &Path, kind: &str) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() {
-            found.extend(sql_files(&path));
-        } else if path.extension().is_some_and(|extension| extension == "sql") {
+            found.extend(files(&path, kind));
+        } else if path.extension().is_some_and(|extension| extension == kind) {
             found.push(path);
         }
     }
@@ -39,7 +40,7 @@ fn sql_files(folder: &Path) -> Vec<PathBuf> {
 fn statements() -> Vec<(String, String)> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
     let name = |path: &Path| path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
-    sql_files(&root).iter().map(|path| (name(path), fs::read_to_string(path).unwrap())).collect()
+    files(&root, "sql").iter().map(|path| (name(path), fs::read_to_string(path).unwrap())).collect()
 }
 
 /// A statement as it is sent, with the table that its marks stand for.
@@ -222,14 +223,6 @@ async fn every_statement_prepares_on_every_era_that_has_what_it_needs() {
             ))
             .await;
         }
-        // What the catalogs leave out, as far as the program knows it.
-        if era == Era::EPlus {
-            db.execute(&format!(
-                "CREATE TABLE {SCHEMA}.wh_partition_ownership (partition_number int, owner_instance_id uuid,
-                     next_owner_instance_id uuid, handover_deadline timestamptz)"
-            ))
-            .await;
-        }
         let has = capabilities(&db).await;
         let schema = probed(&db).await;
         let mut connection = db.connect().await;
@@ -344,14 +337,7 @@ struct Column {
     nullable: bool,
 }
 
-/// What era E+ has and E has not.
-const SINCE_E_PLUS: [&str; 4] =
-    ["arrival_position", "derivation_scheme", "emission_position", "sequence_hold_until"];
-
-/// An argument that functions gained in era E+.
-const OWNERS_OF_E_PLUS: &str = ", p_partition_owners smallint[] DEFAULT NULL::smallint[]";
-
-/// What the real schema had. Era E is E+ without what came last.
+/// What the real schema had. Era E has no catalog of its own, and gets that of E+.
 fn catalog(era: Era) -> Value {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/catalogs");
     let letter = if era == Era::EPlus { "e" } else { era.letter() };
@@ -363,66 +349,110 @@ fn catalog(era: Era) -> Value {
     serde_json::from_str(&fs::read_to_string(file.unwrap()).unwrap()).unwrap()
 }
 
-/// Every word of the statements that starts with `wh_` or is called.
-fn named_in_statements() -> BTreeSet<String> {
-    let is_word = |c: char| c.is_ascii_alphanumeric() || c == '_';
-    statements()
-        .iter()
-        .flat_map(|(_, text)| text.split(|c| !is_word(c)).map(str::to_owned).collect::<Vec<_>>())
-        .collect()
+/// The catalog's tables, each with its qualified name in a test database.
+fn catalog_tables(era: Era) -> Vec<(String, Value)> {
+    let named = |table: &Value| {
+        let schema = if table["schema"] == "public" { "public" } else { SCHEMA };
+        (format!("{schema}.{}", table["table"].as_str().unwrap()), table.clone())
+    };
+    let tables: Vec<_> = catalog(era)["tables"].as_array().unwrap().iter().map(named).collect();
+    assert!(tables.len() > 20);
+    tables
+}
+
+async fn columns(connection: &mut PgConnection, table: &str) -> BTreeSet<Column> {
+    let found = sqlx::query_as(
+        "SELECT a.attname::text AS name, format_type(a.atttypid, a.atttypmod) AS type, NOT a.attnotnull AS nullable
+           FROM pg_attribute a WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped",
+    );
+    found.bind(table).fetch_all(connection).await.unwrap().into_iter().collect()
+}
+
+fn catalog_columns(table: &Value) -> BTreeSet<Column> {
+    let column = |column: &Value| Column {
+        name: column["name"].as_str().unwrap().to_owned(),
+        r#type: column["type"].as_str().unwrap().to_owned(),
+        nullable: column["nullable"].as_bool().unwrap(),
+    };
+    table["columns"].as_array().unwrap().iter().map(column).collect()
 }
 
 async fn a_fixture_has_the_columns_of_its_era(db: TestDatabase) {
-    let named = named_in_statements();
     let mut connection = db.connect().await;
-    let catalog = catalog(db.era());
-    let mut compared = 0;
-    for table in catalog["tables"].as_array().unwrap() {
-        let name = table["table"].as_str().unwrap();
-        if !named.contains(name) {
-            continue;
-        }
-        compared += 1;
-        let schema = if table["schema"] == "public" { "public" } else { SCHEMA };
-        let columns = table["columns"].as_array().unwrap();
-        let mut expected: Vec<Column> = columns
-            .iter()
-            .filter(|column| db.era() != Era::E || !SINCE_E_PLUS.contains(&column["name"].as_str().unwrap()))
-            .map(|column| Column {
-                name: column["name"].as_str().unwrap().to_owned(),
-                r#type: column["type"].as_str().unwrap().to_owned(),
-                nullable: column["nullable"].as_bool().unwrap(),
-            })
-            .collect();
-        let mut found: Vec<Column> = sqlx::query_as(
-            "SELECT a.attname::text AS name, format_type(a.atttypid, a.atttypmod) AS type, NOT a.attnotnull AS nullable
-               FROM pg_attribute a WHERE a.attrelid = to_regclass($1) AND a.attnum > 0 AND NOT a.attisdropped",
-        )
-        .bind(format!("{schema}.{name}"))
-        .fetch_all(&mut connection)
-        .await
-        .unwrap();
-        expected.sort();
-        found.sort();
-        assert_eq!(found, expected, "{schema}.{name}");
+    for (name, table) in catalog_tables(db.era()) {
+        assert_eq!(columns(&mut connection, &name).await, catalog_columns(&table), "{name}");
     }
-    assert!(compared >= 10, "{compared}");
+}
+
+#[tokio::test]
+async fn era_e_has_only_columns_of_e_plus() {
+    let db = TestDatabase::new(Era::E).await;
+    let mut connection = db.connect().await;
+    let typed = |columns: BTreeSet<Column>| -> BTreeSet<_> {
+        columns.into_iter().map(|column| (column.name, column.r#type)).collect()
+    };
+    for (name, table) in catalog_tables(Era::E) {
+        let found = typed(columns(&mut connection, &name).await);
+        assert!(found.is_subset(&typed(catalog_columns(&table))), "{name}: {found:?}");
+    }
+}
+
+async fn a_fixture_has_the_triggers_of_its_era(db: TestDatabase) {
+    for (name, table) in catalog_tables(db.era()) {
+        let triggers = table["triggers"].as_array().into_iter().flatten();
+        let expected: BTreeSet<&str> = triggers.map(|trigger| trigger.as_str().unwrap()).collect();
+        let found: Vec<String> = db
+            .scalar(&format!(
+                "SELECT ARRAY(SELECT tgname::text FROM pg_trigger WHERE tgrelid = '{name}'::regclass AND NOT tgisinternal)"
+            ))
+            .await;
+        assert_eq!(found.iter().map(String::as_str).collect::<BTreeSet<_>>(), expected, "{name}");
+    }
+}
+
+/// The words of SQL or Rust code, ignoring comment lines.
+fn words(code: &str) -> impl Iterator<Item = String> {
+    let is_comment = |line: &&str| ["--", "//"].iter().any(|mark| line.trim_start().starts_with(mark));
+    let lines = code.lines().filter(move |line| !is_comment(line));
+    lines.flat_map(|line| line.split(|c: char| !c.is_ascii_alphanumeric() && c != '_')).map(str::to_owned)
+}
+
+/// The words of src/store, and those of every function that they reach in this database.
+async fn reached_from_the_store(db: &TestDatabase) -> BTreeSet<String> {
+    let bodies: Value = db
+        .scalar(&format!(
+            "SELECT jsonb_object_agg(proname, prosrc) FROM pg_proc
+              WHERE pronamespace IN ('{SCHEMA}'::regnamespace, 'public'::regnamespace)"
+        ))
+        .await;
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
+    let mut open = Vec::new();
+    for file in [files(&root, "sql"), files(&root, "rs")].concat() {
+        open.extend(words(&fs::read_to_string(file).unwrap()));
+    }
+    let mut reached = BTreeSet::new();
+    while let Some(word) = open.pop() {
+        let body = bodies[&word].as_str().unwrap_or_default();
+        if reached.insert(word) {
+            open.extend(words(body));
+        }
+    }
+    reached
 }
 
 async fn a_fixture_has_the_functions_of_its_era(db: TestDatabase) {
-    let named = named_in_statements();
+    let reached = reached_from_the_store(&db).await;
     let mut connection = db.connect().await;
+    // The catalogs write row types with their schema.
+    connection.execute("SET search_path = pg_catalog").await.unwrap();
     let catalog = catalog(db.era());
     let mut compared = 0;
     for (schema, functions) in catalog["functions"].as_object().unwrap() {
         let schema = if schema == "public" { "public" } else { SCHEMA };
         for function in functions.as_array().unwrap() {
-            let text = |key: &str| match function[key].as_str().unwrap() {
-                text if db.era() == Era::E => text.replace(OWNERS_OF_E_PLUS, ""),
-                text => text.to_owned(),
-            };
+            let text = |key: &str| function[key].as_str().unwrap().to_owned();
             let name = text("name");
-            if !named.contains(&name) {
+            if !reached.contains(&name) {
                 continue;
             }
             compared += 1;

@@ -7,6 +7,7 @@ mod catalog;
 mod harness;
 mod plans;
 mod recipes;
+mod recipes_e_plus;
 mod server;
 #[allow(dead_code)]
 #[path = "../support/mod.rs"]

@@ -483,7 +483,8 @@ async fn an_item_comes_back_and_rewinds_its_projection(db: TestDatabase) {
     let event = scene.db.insert(Row::stored_event(scene.stream, 4)).await;
     scene.add(scene.next(WorkTable::Perspective).event(event)).await;
     let letter = scene.dead_letter(WorkTable::Perspective, 1).await;
-    scene.db.insert(Row::cursor(scene.stream, Some(Uuid::now_v7()))).await;
+    let applied = scene.db.insert(Row::stored_event(scene.stream, 5)).await;
+    scene.db.insert(Row::cursor(scene.stream, Some(applied))).await;
     assert_eq!(scene.recover(letter).await, Ok(true));
     let cursor: Value = scene
         .db

@@ -79,9 +79,7 @@ async fn partitions_without_a_live_owner_are_named() {
     let db = TestDatabase::new(Era::EPlus).await;
     let live = db.insert(Row::live_instance()).await;
     db.execute(&format!(
-        "CREATE TABLE orders_svc.wh_partition_ownership (partition_number int PRIMARY KEY, owner_instance_id uuid,
-             epoch bigint, state int, next_owner_instance_id uuid, handover_deadline timestamptz);
-         INSERT INTO orders_svc.wh_partition_ownership VALUES (0, NULL), (1, '{live}');
+        "INSERT INTO orders_svc.wh_partition_ownership VALUES (1, '{live}', 1);
          INSERT INTO orders_svc.wh_settings (setting_key, setting_value, value_type)
              VALUES ('partition_ownership_mode', 'map', 'string')"
     ))
@@ -96,9 +94,10 @@ async fn partitions_without_a_live_owner_are_named() {
     );
     let hand_over = |deadline: &str| {
         format!(
-        "UPDATE orders_svc.wh_partition_ownership SET owner_instance_id = '{live}', next_owner_instance_id = gen_random_uuid(),
-             handover_deadline = now() + interval '{deadline}' WHERE partition_number = 0"
-    )
+            "INSERT INTO orders_svc.wh_partition_ownership
+             VALUES (0, '{live}', 1, 'handing_over', gen_random_uuid(), now() + interval '{deadline}')
+             ON CONFLICT (partition_number) DO UPDATE SET handover_deadline = excluded.handover_deadline"
+        )
     };
     for (deadline, is_overdue) in [("1h", false), ("-1h", true)] {
         db.execute(&hand_over(deadline)).await;
@@ -106,7 +105,7 @@ async fn partitions_without_a_live_owner_are_named() {
         assert_eq!(told(&db, message, "should have handed"), [is_overdue, is_overdue, false, is_overdue]);
         assert_eq!(told(&db, message, "take over its partition")[2], is_overdue, "message show");
     }
-    db.execute("UPDATE orders_svc.wh_partition_ownership SET owner_instance_id = NULL, next_owner_instance_id = NULL").await;
+    db.execute("DELETE FROM orders_svc.wh_partition_ownership WHERE partition_number = 0").await;
     // Without the setting the map decides nothing.
     db.execute("DELETE FROM orders_svc.wh_settings WHERE setting_key = 'partition_ownership_mode'").await;
     assert_eq!(told(&db, message, "partition 0"), [false; 4]);
