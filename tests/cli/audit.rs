@@ -26,11 +26,11 @@ on_every_era!(
     operations_are_listed_newest_first_by_every_filter,
     an_operation_shows_what_it_changed,
     a_list_tells_what_was_taken_back,
-    every_column_that_changed_is_shown_and_no_other,
     bodies_show_only_as_raw,
     an_untouched_audit_verifies,
     a_role_that_may_not_see_the_record_can_still_read,
 );
+on_every_era!(always: every_column_that_changed_is_shown_and_no_other);
 
 fn audit(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["audit"]).args(args).run()

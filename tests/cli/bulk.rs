@@ -22,10 +22,10 @@ use crate::support::row::Row;
 use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(
-    a_selection_is_replayed_chunk_by_chunk,
     a_killed_replay_resumes_where_it_stopped,
     what_a_selection_changed_is_taken_back_by_the_printed_command,
 );
+on_newer_eras!(always: a_selection_is_replayed_chunk_by_chunk);
 on_every_era!(
     chunks_are_larger_when_each_scans_the_whole_outbox,
     a_plan_is_applied_later_and_by_another_person,
@@ -40,8 +40,8 @@ on_every_era!(
     what_a_chunk_recorded_cannot_be_changed_unnoticed,
     ids_beyond_a_chunk_are_one_operation,
     every_decision_about_dead_letters_takes_a_selection,
-    a_plan_has_warnings_about_the_selection_as_a_whole,
 );
+on_every_era!(always: a_plan_has_warnings_about_the_selection_as_a_whole);
 
 /// `count` dead letters over 20 streams; their messages are events, so that nothing about their order is unknown.
 async fn fill(db: &TestDatabase, count: usize) {

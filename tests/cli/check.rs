@@ -20,9 +20,9 @@ on_every_era!(
     each_check_counts_what_it_is_about,
     a_check_that_cannot_know_is_unknown_and_stops_no_other,
     an_acknowledgement_silences_while_nothing_gets_worse,
-    parked_rows_past_their_time_are_found,
     a_check_runs_only_the_queries_it_declared,
 );
+on_every_era!(always: parked_rows_past_their_time_are_found);
 
 /// One piece of performance data.
 #[derive(Clone, Debug, PartialEq)]

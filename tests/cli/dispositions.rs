@@ -20,11 +20,8 @@ on_every_era!(
     a_cursor_that_begins_with_a_minus_sign_is_accepted,
     a_dead_letter_without_a_time_of_its_own_is_due_now_at_the_latest,
     hold_keeps_a_dead_letter_from_the_service_over_deploys_too,
-    hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases,
-    unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay,
     unhold_brings_back_the_recovery_time_from_before_the_hold,
     a_recovery_time_from_before_another_hold_is_not_brought_back,
-    a_hold_by_another_service_is_ignored,
     another_services_dead_letter_is_not_handed_to_this_one,
     handing_over_a_dead_letter_of_unknown_owner_needs_assume_own,
     what_was_given_up_stays_so_without_override,
@@ -44,9 +41,15 @@ on_every_era!(
     a_broken_audit_stops_every_change,
     a_locked_dead_letter_is_a_conflict,
     the_row_before_can_be_restored_from_the_record,
-    another_dead_letter_that_brings_the_message_back_is_reported,
     what_the_service_would_run_twice_is_not_handed_over,
     an_earlier_recovery_does_not_prevent_a_handover,
+);
+on_every_era!(
+    always:
+    hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases,
+    unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay,
+    a_hold_by_another_service_is_ignored,
+    another_dead_letter_that_brings_the_message_back_is_reported,
 );
 
 fn dlq(db: &TestDatabase, args: &[&str]) -> Whizbang {

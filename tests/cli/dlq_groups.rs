@@ -19,8 +19,8 @@ on_every_era!(
     an_untyped_error_is_recognized_from_filtered_out_rows_too,
     errors_that_say_nothing_are_a_group_without_a_signature,
     the_greatest_groups_come_first_and_the_rest_is_counted,
-    groups_of_several_services_stay_apart,
 );
+on_every_era!(always: groups_of_several_services_stay_apart);
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     Whizbang::new(db).args(["dlq", "groups", "-o", "json"]).args(args.iter().copied()).run()

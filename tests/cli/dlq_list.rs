@@ -16,12 +16,15 @@ on_every_era!(
     both_first_page_statements_agree,
     every_filter_narrows_the_list,
     a_page_ends_with_a_cursor_that_leads_to_the_next,
-    oldest_first_reverses_the_list,
     ages_use_the_server_clock,
-    next_says_what_happens_to_each_dead_letter,
     a_row_that_cannot_be_read_is_a_placeholder,
     a_table_shows_the_first_line_of_an_error_escaped,
     the_list_takes_eight_round_trips_at_most,
+);
+on_every_era!(
+    always:
+    oldest_first_reverses_the_list,
+    next_says_what_happens_to_each_dead_letter,
     several_services_are_merged_newest_first,
 );
 // It takes long: two eras are enough.

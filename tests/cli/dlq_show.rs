@@ -12,20 +12,23 @@ use crate::support::row::time;
 use crate::support::services::{BILLING, add_billing_service};
 
 on_every_era!(
-    show_gives_all_incarnations_of_a_message_newest_first,
-    show_names_what_the_recovery_policy_will_do,
     bodies_are_shown_redacted_or_verbatim_on_request_only,
     show_says_which_ids_are_unknown_and_does_the_rest,
-    copies_in_other_schemas_are_named,
-    due_lists_what_the_service_recovers_by_itself,
     due_pages_by_time,
     due_at_once_comes_before_due_never,
-    due_takes_the_filters_of_the_list,
-    due_does_not_promise_to_recover_into_an_unknown_table,
     due_continues_after_a_row_that_cannot_be_read,
     histograms_count_what_the_list_shows,
     lists_and_histograms_report_an_unmatched_where_alike,
     a_histogram_by_signature_brings_like_errors_together,
+);
+on_every_era!(
+    always:
+    show_gives_all_incarnations_of_a_message_newest_first,
+    show_names_what_the_recovery_policy_will_do,
+    copies_in_other_schemas_are_named,
+    due_lists_what_the_service_recovers_by_itself,
+    due_takes_the_filters_of_the_list,
+    due_does_not_promise_to_recover_into_an_unknown_table,
 );
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {

@@ -17,8 +17,8 @@ on_every_era!(
     a_stale_overload_is_found_with_the_statement_that_drops_it,
     a_service_without_a_live_instance_is_warned_of,
     a_missing_privilege_stops_neither_the_other_checks_nor_the_list_of_verbs,
-    missing_indexes_come_with_a_statement_that_works,
 );
+on_every_era!(always: missing_indexes_come_with_a_statement_that_works);
 
 fn doctor(db: &TestDatabase, url: &str) -> Vec<Value> {
     let program = Whizbang::new(db).env("WHIZBANG_DATABASE_URL", url).args(["doctor", "-o", "json"]);

@@ -17,14 +17,13 @@ on_every_era!(
     the_old_dead_letter_is_given_up_and_names_the_new_message,
     numbers_keep_every_digit,
     an_unchanged_body_changes_nothing,
-    an_invalid_body_is_refused,
     edit_refuses_whatever_replay_refuses,
     a_body_that_changed_meanwhile_is_left_alone,
-    a_dry_run_sends_nothing,
     the_editor_shows_the_body_and_asks,
     a_body_that_is_not_json_can_be_edited_again,
     sensitive_values_are_not_printed,
 );
+on_every_era!(always: an_invalid_body_is_refused, a_dry_run_sends_nothing);
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 

@@ -77,10 +77,14 @@ fn every_command_has_its_page() {
     collect(&root, &mut Vec::new(), &mut paths);
     let pages: BTreeMap<String, String> =
         man::pages(Cli::whole()).unwrap().into_iter().map(|page| (page.name, page.text)).collect();
+    let file = |path: &[&str]| [&["whizbang"], path].concat().join("-") + ".1";
     for path in paths {
-        let name = std::iter::once("whizbang").chain(path.iter().copied()).collect::<Vec<_>>().join("-");
+        assert!(pages.contains_key(&file(&path)), "{path:?}");
+    }
+    // Each run renders all pages, so try one command of each depth.
+    for path in [&[][..], &["park"], &["dlq", "list"]] {
         let program = Whizbang::without_database().args(["man"]).args(path.iter().copied());
-        assert_eq!(program.run().expect_status(0).stdout, pages[&format!("{name}.1")], "{path:?}");
+        assert_eq!(program.run().expect_status(0).stdout, pages[&file(path)], "{path:?}");
     }
     let unknown = Whizbang::without_database().args(["man", "dlq", "explode"]).run().expect_status(2);
     assert!(unknown.stderr.contains("there is no command 'dlq explode'"), "{}", unknown.stderr);

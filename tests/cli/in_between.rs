@@ -12,8 +12,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
 
-// Slow, because it runs every command after every change: two eras are enough.
-on_eras!([era_c C, era_e_plus EPlus] every_read_command_works_between_two_eras);
+on_eras!([era_c C, era_e_plus EPlus] slow: every_read_command_works_between_two_eras);
 
 /// Columns that some schemas lack, with their types.
 const COLUMNS: [(&str, &str, &str); 11] = [

@@ -18,13 +18,12 @@ on_every_era!(
     a_recovered_inbox_row_of_a_type_that_nobody_handles_is_found,
     a_lease_of_an_instance_that_is_gone_is_found,
     a_perspective_event_without_its_event_is_found,
-    a_park_that_is_past_its_end_is_found,
     several_unrecovered_incarnations_are_found,
     a_row_past_the_cap_without_an_error_is_found,
     a_stream_that_an_at_most_once_row_blocks_for_ever_is_found,
     an_inbox_row_that_is_about_to_be_deleted_is_found,
-    built_in_invariants_know_their_eras,
 );
+on_every_era!(always: a_park_that_is_past_its_end_is_found, built_in_invariants_know_their_eras);
 
 /// The program with a configuration of these invariants.
 fn whizbang(db: &TestDatabase, invariants: &str) -> Whizbang {

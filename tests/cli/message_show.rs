@@ -4,7 +4,6 @@ use serde_json::{Value, json};
 use sqlx::{Connection, Executor};
 use uuid::Uuid;
 
-use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
@@ -12,27 +11,31 @@ use crate::support::era::Era;
 use crate::support::row::{Row, time};
 use crate::support::services::{BILLING, add_billing_service};
 use crate::support::worker::Worker;
+use crate::{on_eras, on_every_era};
 
 on_every_era!(
     a_waiting_message_shows_its_row_and_what_comes_next,
-    every_place_of_a_message_is_one_timeline,
     a_dead_letter_id_leads_to_its_message,
     an_operation_id_leads_to_its_messages,
     an_attempt_that_failed_as_a_whole_is_in_the_timeline,
     a_projection_shows_its_event_and_cursor,
-    an_event_shows_the_projections_that_wait_or_died,
-    a_missing_event_body_is_distinguished_from_a_reaped_one,
     an_at_most_once_occurrence_shows_its_schedule,
-    an_inbox_row_without_state_can_never_be_claimed,
     a_body_is_fetched_only_on_request,
-    a_body_is_shown_verbatim_except_for_secrets,
     what_is_not_known_is_said_and_the_rest_is_shown,
-    a_large_table_without_index_is_not_searched_and_that_is_reported,
-    a_message_is_found_in_the_service_that_has_it,
     odd_work_rows_are_shown,
     a_lease_without_an_end_is_said_to_end_never,
     a_report_has_all_that_a_ticket_needs_and_no_secret,
 );
+on_every_era!(
+    always:
+    every_place_of_a_message_is_one_timeline,
+    an_event_shows_the_projections_that_wait_or_died,
+    a_missing_event_body_is_distinguished_from_a_reaped_one,
+    a_body_is_shown_verbatim_except_for_secrets,
+    a_large_table_without_index_is_not_searched_and_that_is_reported,
+    a_message_is_found_in_the_service_that_has_it,
+);
+on_eras!([era_d D, era_e_plus EPlus] an_inbox_row_without_state_can_never_be_claimed);
 
 fn show(db: &TestDatabase, id: Uuid, args: &[&str]) -> Output {
     Whizbang::new(db).args(["message", "show", &id.to_string()]).args(args.iter().copied()).run()
@@ -283,9 +286,6 @@ async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
 }
 
 async fn an_inbox_row_without_state_can_never_be_claimed(db: TestDatabase) {
-    if db.era() < Era::D {
-        return;
-    }
     let message = message(&db, db.insert(Row::inbox().without_state()).await);
     assert!(
         message["next"].as_str().unwrap().contains("wh_inbox_state is missing, so no instance sees it"),

@@ -12,9 +12,7 @@ use crate::support::proxy::Proxy;
 use crate::support::row::{Row, time};
 
 on_every_era!(
-    each_table_is_counted_by_the_state_of_its_rows,
     overview_and_poison_list_agree_about_every_state,
-    an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later,
     a_lease_does_not_block_an_outbox_stream,
     nothing_blocks_an_inbox_stream,
     a_projection_is_blocked_by_a_schedule_or_the_lease_of_a_vanished_instance,
@@ -27,6 +25,11 @@ on_every_era!(
     overview_and_check_take_six_round_trips_at_most,
     a_stream_that_is_stuck_in_several_tables_is_one_stream,
     the_backlog_explains_delays_by_the_back_off_rule,
+);
+on_every_era!(
+    always:
+    each_table_is_counted_by_the_state_of_its_rows,
+    an_outbox_stream_is_blocked_by_an_earlier_row_scheduled_for_later,
     the_backlog_keeps_parked_rows_apart,
 );
 

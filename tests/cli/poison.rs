@@ -14,14 +14,11 @@ on_every_era!(
     most_attempts_come_first_then_the_oldest,
     both_first_page_statements_agree,
     candidates_can_be_sorted_by_time,
-    a_row_that_cannot_be_read_is_a_placeholder,
     an_at_most_once_occurrence_shows_however_its_keys_are_written,
     ages_use_the_server_clock,
     a_row_over_the_cap_shows_though_no_failure_was_reported,
     failed_only_wants_the_failed_bit_and_a_schedule,
-    projections_are_judged_by_failures_where_they_are_counted,
     dies_in_says_when_the_service_gives_up,
-    a_row_that_no_claim_finishes_never_dies,
     every_filter_narrows_the_list,
     the_where_flag_finds_a_tenant_in_metadata_scope_and_body,
     the_where_flag_finds_a_projection_by_its_event,
@@ -30,6 +27,12 @@ on_every_era!(
     the_histogram_groups_by_all_it_offers,
     errors_that_differ_by_numbers_have_one_signature,
     hostile_text_never_reaches_the_terminal,
+);
+on_every_era!(
+    always:
+    a_row_that_cannot_be_read_is_a_placeholder,
+    projections_are_judged_by_failures_where_they_are_counted,
+    a_row_that_no_claim_finishes_never_dies,
 );
 
 fn poison(db: &TestDatabase, args: &[&str]) -> Output {

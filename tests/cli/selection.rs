@@ -16,11 +16,11 @@ on_every_era!(
     list_histogram_and_change_see_the_same_dead_letters,
     a_plan_counts_each_error_however_often_it_comes_again,
     every_verb_on_work_rows_takes_a_selection,
-    an_id_in_two_tables_is_changed_only_where_the_filter_matches,
     a_table_alone_selects_nothing,
     a_note_is_added_to_all_that_a_filter_finds,
     an_invalid_regular_expression_is_named,
 );
+on_every_era!(always: an_id_in_two_tables_is_changed_only_where_the_filter_matches);
 
 on_eras!([era_d D, era_e E, era_e_plus EPlus] inbox_rows_without_their_state_are_found);
 

@@ -11,11 +11,11 @@ use crate::support::era::Era;
 use crate::support::row::time;
 
 on_every_era!(
-    a_sweep_leaves_the_dead_letters_as_the_service_s_own_does,
     a_sweep_takes_only_what_matches_the_filter,
     what_the_service_would_run_twice_is_not_swept,
     a_planned_sweep_is_applied_later,
 );
+on_every_era!(always: a_sweep_leaves_the_dead_letters_as_the_service_s_own_does);
 
 const NEXT: &str = "2.0.0+next";
 

@@ -15,18 +15,20 @@ use crate::support::worker::Worker;
 use crate::{on_era_e, on_every_era, on_every_era_and_e};
 
 on_every_era_and_e!(
-    an_undone_change_of_work_rows_leaves_every_table_as_it_was,
     an_undone_promote_leaves_every_table_as_it_was,
     an_undone_decision_leaves_every_table_as_it_was,
-    an_undone_sweep_leaves_every_table_as_it_was,
     an_undone_import_leaves_every_table_as_it_was,
     a_warning_about_a_row_does_not_prevent_its_undo,
     the_last_change_of_the_same_actor_is_taken_back,
     undo_stops_at_a_change_that_cannot_be_undone,
 );
+on_every_era_and_e!(
+    always:
+    an_undone_change_of_work_rows_leaves_every_table_as_it_was,
+    an_undone_sweep_leaves_every_table_as_it_was,
+);
 
 on_every_era!(
-    an_undone_replay_leaves_every_table_as_it_was,
     an_undone_edit_leaves_every_table_as_it_was,
     an_edit_or_import_that_changed_since_is_not_undone,
     a_dead_letter_that_the_service_deleted_is_recreated,
@@ -39,6 +41,7 @@ on_every_era!(
     a_killed_undo_resumes_where_it_stopped,
     what_cannot_be_undone_is_refused,
 );
+on_every_era!(always: an_undone_replay_leaves_every_table_as_it_was);
 
 on_era_e!(
     an_event_that_the_service_added_stays_and_that_is_reported,

@@ -47,24 +47,33 @@ const VERBS: [Verb; 16] = [
 ];
 
 macro_rules! storms {
-    ($($name:ident: $table:ident $era:ident),+ $(,)?) => {
+    ($($(#[$attribute:meta])? $name:ident: $table:ident $era:ident),+ $(,)?) => {
         $(#[tokio::test]
+        $(#[$attribute])?
         async fn $name() {
             no_message_is_lost_or_doubled(WorkTable::$table, Era::$era).await;
         })+
     };
 }
 storms!(
+    #[ignore = "full suite"]
     outbox_in_era_b: Outbox B,
+    #[ignore = "full suite"]
     outbox_in_era_c: Outbox C,
+    #[ignore = "full suite"]
     outbox_in_era_d: Outbox D,
+    #[ignore = "full suite"]
     outbox_in_era_e: Outbox E,
     outbox_in_era_e_plus: Outbox EPlus,
+    #[ignore = "full suite"]
     inbox_in_era_c: Inbox C,
     inbox_in_era_d: Inbox D,
+    #[ignore = "full suite"]
     inbox_in_era_e_plus: Inbox EPlus,
     projections_in_era_c: Perspective C,
+    #[ignore = "full suite"]
     projections_in_era_d: Perspective D,
+    #[ignore = "full suite"]
     projections_in_era_e_plus: Perspective EPlus,
 );
 

@@ -17,12 +17,12 @@ use crate::support::row::Row;
 use crate::support::worker::{Step, Worker};
 
 on_every_era_and_e!(
-    rows_go_in_and_databases_are_apart,
     every_kind_of_row_goes_in,
     a_change_shows_in_the_checksums,
     a_worker_fails_retries_and_gives_up,
     a_vanished_worker_keeps_its_leases,
 );
+on_every_era_and_e!(always: rows_go_in_and_databases_are_apart);
 
 async fn rows_go_in_and_databases_are_apart(db: TestDatabase) {
     for table in WorkTable::ALL {

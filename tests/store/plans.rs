@@ -15,10 +15,13 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 on_every_era!(
-    the_first_page_of_poison_candidates_comes_by_the_index_on_attempts,
     the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them,
-    a_shape_adds_nothing_to_the_plan_of_a_look_up,
     dead_letters_come_by_their_primary_key_either_way,
+);
+on_every_era!(
+    always:
+    the_first_page_of_poison_candidates_comes_by_the_index_on_attempts,
+    a_shape_adds_nothing_to_the_plan_of_a_look_up,
     failed_rows_are_counted_by_the_index_of_failed_rows,
     the_heads_of_outbox_streams_come_by_index,
     replay_and_undo_chunks_scan_no_whole_table,

@@ -54,42 +54,68 @@ impl Era {
     }
 }
 
-/// Turns each `async fn name(db: TestDatabase)` into tests for eras B, C, D and E+, named like `name::era_b`.
+/// Turns each `async fn name(db: TestDatabase)` into tests for eras B, C, D and E+. See [`on_eras!`].
 ///
 /// Era E is left out, because it is E+ without positions. See [`on_every_era_and_e!`].
-///
-/// The functions stay outside the macro, so that rustfmt and editors see them.
 #[macro_export]
 macro_rules! on_every_era {
-    ($($name:ident),+ $(,)?) => { $crate::on_eras!([era_b B, era_c C, era_d D, era_e_plus EPlus] $($name),+); };
+    ($($tests:tt)+) => { $crate::on_eras!([era_b B, era_c C, era_d D, era_e_plus EPlus] $($tests)+); };
 }
 
 /// Like [`on_every_era!`], plus era E. Use it for tests that depend on how a message comes back, or on its place in the
 /// stream.
 #[macro_export]
 macro_rules! on_every_era_and_e {
-    ($($name:ident),+ $(,)?) => {
-        $crate::on_eras!([era_b B, era_c C, era_d D, era_e E, era_e_plus EPlus] $($name),+);
-    };
+    ($($tests:tt)+) => { $crate::on_eras!([era_b B, era_c C, era_d D, era_e E, era_e_plus EPlus] $($tests)+); };
 }
 
-/// Like [`on_every_era!`], but without era B. Use it for slow tests.
+/// Like [`on_every_era!`], but without era B.
 #[macro_export]
 macro_rules! on_newer_eras {
-    ($($name:ident),+ $(,)?) => { $crate::on_eras!([era_c C, era_d D, era_e_plus EPlus] $($name),+); };
+    ($($tests:tt)+) => { $crate::on_eras!([era_c C, era_d D, era_e_plus EPlus] $($tests)+); };
 }
 
 /// Like [`on_every_era!`], but only for eras E and E+.
 #[macro_export]
 macro_rules! on_era_e {
-    ($($name:ident),+ $(,)?) => { $crate::on_eras!([era_e E, era_e_plus EPlus] $($name),+); };
+    ($($tests:tt)+) => { $crate::on_eras!([era_e E, era_e_plus EPlus] $($tests)+); };
 }
 
-/// Makes a test on each of the named eras: `on_eras!([era_d D, era_e E] name)`.
+/// Turns each `async fn name(db: TestDatabase)` into a test for each listed era, named like `name::era_d`.
+///
+/// - `on_eras!([era_d D, era_e E] one, two)`: `cargo test` runs each function on one era. The first gets the newest era,
+///   the next one the era before it, and so on in a circle. `cargo test -- --ignored` runs the other eras.
+/// - `on_eras!([era_d D, era_e E] always: one, two)`: `cargo test` runs all eras. Use it for quick tests whose assertions
+///   differ between eras.
+/// - `on_eras!([era_d D, era_e E] slow: one, two)`: only `cargo test -- --ignored` runs them.
+///
+/// List the eras oldest first. The functions stay outside the macro, so that rustfmt and editors see them.
 #[macro_export]
 macro_rules! on_eras {
-    ($eras:tt $($name:ident),+ $(,)?) => { $($crate::on_eras!(@one $eras $name);)+ };
-    (@one [$($test:ident $era:ident),+] $name:ident) => {
+    ([$($test:ident $era:ident),+] always: $($name:ident),+ $(,)?) => {
+        $crate::on_eras!(@each [$($test $era)+] [] $($name)+);
+    };
+    ([$($test:ident $era:ident),+] slow: $($name:ident),+ $(,)?) => {
+        $crate::on_eras!(@each [] [$($test $era)+] $($name)+);
+    };
+    ([$($test:ident $era:ident),+] $($name:ident),+ $(,)?) => {
+        $crate::on_eras!(@reverse [$($test $era)+] [] $($name)+);
+    };
+
+    (@reverse [$test:ident $era:ident $($newer:ident)*] [$($older:ident)*] $($name:ident)+) => {
+        $crate::on_eras!(@reverse [$($newer)*] [$test $era $($older)*] $($name)+);
+    };
+    (@reverse [] $eras:tt $($name:ident)+) => { $crate::on_eras!(@rotate $eras $($name)+); };
+
+    (@rotate [$test:ident $era:ident $($others:ident)*] $name:ident $($rest:ident)*) => {
+        $crate::on_eras!(@one [$test $era] [$($others)*] $name);
+        $crate::on_eras!(@rotate [$($others)* $test $era] $($rest)*);
+    };
+    (@rotate $eras:tt) => {};
+
+    (@each $default:tt $ignored:tt $($name:ident)+) => { $($crate::on_eras!(@one $default $ignored $name);)+ };
+
+    (@one [$($test:ident $era:ident)*] [$($ignored_test:ident $ignored_era:ident)*] $name:ident) => {
         mod $name {
             use $crate::support::database::TestDatabase;
             use $crate::support::era::Era;
@@ -97,7 +123,13 @@ macro_rules! on_eras {
             $(#[tokio::test]
             async fn $test() {
                 super::$name(TestDatabase::new(Era::$era).await).await;
-            })+
+            })*
+
+            $(#[tokio::test]
+            #[ignore = "full suite"]
+            async fn $ignored_test() {
+                super::$name(TestDatabase::new(Era::$ignored_era).await).await;
+            })*
         }
     };
 }

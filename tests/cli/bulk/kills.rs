@@ -13,6 +13,7 @@ const MESSAGES: i64 = 10_000;
 
 /// Kills the program at arbitrary moments, and resumes immediately each time.
 #[tokio::test]
+#[ignore = "full suite"]
 async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {
     let db = TestDatabase::new(Era::D).await;
     fill(&db, usize::try_from(MESSAGES).unwrap()).await;

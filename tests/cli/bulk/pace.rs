@@ -13,7 +13,7 @@ use crate::support::era::Era;
 use crate::support::worker::{Step, Worker};
 use crate::{on_every_era, on_newer_eras};
 
-on_newer_eras!(message_outcomes_are_reported_with_evidence);
+on_newer_eras!(always: message_outcomes_are_reported_with_evidence);
 on_every_era!(
     a_canary_that_fails_again_stops_the_rest,
     a_canary_that_settles_lets_the_rest_go,

@@ -12,11 +12,11 @@ use uuid::Uuid;
 /// The type of an envelope around the message type of the test data.
 pub const ENVELOPE_TYPE: &str = "Whizbang.Core.Observability.MessageEnvelope`1[[Shop.Orders.Contracts.OrderPlaced, Shop.Orders.Contracts]], Whizbang.Core";
 
-on_every_era_and_e!(an_outbox_row_equals_a_recovered_one, a_projection_item_equals_a_recovered_one);
+on_every_era_and_e!(always: an_outbox_row_equals_a_recovered_one, a_projection_item_equals_a_recovered_one);
 // Later the service alone puts these back.
+on_eras!([era_b B, era_c C, era_d D] always: an_inbox_row_equals_a_recovered_one);
 on_eras!(
-    [era_b B, era_c C, era_d D]
-    an_inbox_row_equals_a_recovered_one,
+    [era_c C, era_d D] always:
     a_broker_message_equals_a_recovered_one,
     redeliveries_are_counted_where_recovery_counts_them,
 );
@@ -110,16 +110,22 @@ async fn a_projection_item_equals_a_recovered_one(db: TestDatabase) {
     same_dead_letter(&db, &other, id).await;
 }
 
+/// The recovery of era B can't handle broker messages, so there is nothing to compare with.
+#[tokio::test]
+async fn a_broker_message_gets_its_handler_in_era_b() {
+    let db = TestDatabase::new(Era::B).await;
+    let message = Uuid::now_v7();
+    let (_, id) = twins(&db, DeadLetter::broker().source(message)).await;
+    done(&db, id, &[]);
+    assert_eq!(inbox_row(&db, message).await["handler_name"], "OrderPlacedHandler");
+}
+
 async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
     let message = Uuid::now_v7();
     let (other, id) = twins(&db, DeadLetter::broker().source(message)).await;
     done(&db, id, &[]);
     let ours = inbox_row(&db, message).await;
     assert_eq!(ours["handler_name"], "OrderPlacedHandler");
-    if db.era() == Era::B {
-        // Its own recovery knows no broker rows.
-        return;
-    }
     recover(&other, id).await;
     let theirs = inbox_row(&other, message).await;
     let mut differences = differing(&ours, &theirs);
@@ -129,9 +135,6 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
 }
 
 async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
-    if db.era() == Era::B {
-        return;
-    }
     let message = Uuid::now_v7();
     let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
     for db in [&db, &other] {

@@ -5,20 +5,18 @@ use uuid::Uuid;
 
 use super::contract::ENVELOPE_TYPE;
 use super::{OUT_OF_ORDER, command, dead_letter, done, promote, refused, replay, row};
-use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE, PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
+use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
     a_message_dead_in_several_tables_needs_table,
     older_incarnations_are_superseded_in_the_same_transaction,
-    only_an_incarnation_that_was_given_up_needs_no_flag,
     an_older_incarnation_is_not_replayed_past_a_newer_one,
-    a_message_that_ran_since_needs_the_again_flag,
     a_message_that_died_twice_and_then_ran_is_never_replayed,
     a_message_that_is_back_already_is_refused,
     a_projection_item_that_is_there_under_another_id_is_refused,
@@ -26,14 +24,8 @@ on_every_era_and_e!(
     what_was_given_up_needs_override_disposition,
     a_held_dead_letter_needs_no_flag,
     a_replay_says_who_holds_a_dead_letter_and_why,
-    refusing_a_recovered_dead_letter_says_where_its_message_is,
-    a_recovery_that_did_not_end_is_explained,
     an_unknown_source_table_is_refused_by_name,
     a_missing_body_is_refused_by_name,
-    what_does_not_fit_into_its_column_is_refused_by_name,
-    another_services_dead_letter_is_refused,
-    an_unknown_owner_needs_assume_own_among_several_services,
-    a_copy_elsewhere_is_named,
     another_services_incarnation_is_never_superseded,
     a_message_that_died_again_needs_the_again_flag,
     at_most_once_needs_its_own_flag,
@@ -44,6 +36,17 @@ on_every_era_and_e!(
     one_message_named_twice_goes_in_once,
     an_event_that_is_not_stamped_is_reported,
 );
+on_every_era_and_e!(
+    always:
+    only_an_incarnation_that_was_given_up_needs_no_flag,
+    a_message_that_ran_since_needs_the_again_flag,
+    refusing_a_recovered_dead_letter_says_where_its_message_is,
+    a_recovery_that_did_not_end_is_explained,
+    what_does_not_fit_into_its_column_is_refused_by_name,
+    another_services_dead_letter_is_refused,
+    an_unknown_owner_needs_assume_own_among_several_services,
+);
+on_eras!([era_c C, era_d D, era_e E, era_e_plus EPlus] a_copy_elsewhere_is_named);
 
 async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
     let message = Uuid::now_v7();
@@ -371,10 +374,6 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
 }
 
 async fn a_copy_elsewhere_is_named(db: TestDatabase) {
-    if db.era() == Era::B {
-        // There all dead letters are in public.
-        return;
-    }
     let letter = db.insert(DeadLetter::alone()).await;
     db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters").await;
     let item = done(&db, letter, &[]);

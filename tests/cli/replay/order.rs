@@ -20,8 +20,8 @@ on_every_era_and_e!(
     without_evidence_it_is_unknown_and_a_person_is_asked,
     a_cursor_past_the_event_rewinds,
     a_cursor_before_the_event_needs_no_flag,
-    inbox_and_streamless_rows_never_need_the_order_flag,
 );
+on_every_era_and_e!(always: inbox_and_streamless_rows_never_need_the_order_flag);
 
 /// A dead outbox event of `stream` with version 1; gives its dead letter.
 async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {

@@ -4,28 +4,28 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::{OUT_OF_ORDER, command, done, promote, row};
-use crate::on_every_era_and_e;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 use crate::support::worker::Worker;
+use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
     a_message_is_placed_between_its_waiting_neighbours,
     a_recorded_place_is_free_again,
     a_worker_takes_it_between_its_neighbours,
     it_never_jumps_over_a_predecessor_in_back_off,
-    without_a_gap_it_goes_to_the_tail_and_says_so,
     an_id_that_tells_no_order_goes_to_the_tail_and_says_so,
     at_tail_puts_a_message_at_the_end_of_its_stream,
     several_of_one_stream_keep_their_order,
     finished_rows_are_no_neighbours,
-    rows_that_wait_for_coalescing_are_neighbours,
     a_projection_item_is_claimed_in_the_order_of_its_event,
     an_all_zero_stream_counts_as_no_stream,
     extreme_timestamps_do_not_prevent_a_replay,
 );
+on_every_era_and_e!(always: without_a_gap_it_goes_to_the_tail_and_says_so);
+on_eras!([era_c C, era_d D, era_e E, era_e_plus EPlus] rows_that_wait_for_coalescing_are_neighbours);
 
 /// Ids in the order of time, a millisecond apart at least.
 pub fn ids<const N: usize>() -> [Uuid; N] {
@@ -180,9 +180,6 @@ async fn finished_rows_are_no_neighbours(db: TestDatabase) {
 }
 
 async fn rows_that_wait_for_coalescing_are_neighbours(db: TestDatabase) {
-    if db.era() == Era::B {
-        return;
-    }
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     around_a_gap(&db, [first, second, third], stream).await;

@@ -13,6 +13,7 @@ use crate::support::row::Row;
 use crate::support::services::{BILLING, add_billing_service};
 
 on_every_era_and_e!(
+    always:
     what_another_service_promoted_is_foreign,
     what_we_promoted_is_ours_whoever_else_has_a_copy,
 );

@@ -4,19 +4,17 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::lane;
-use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::{on_eras, on_every_era};
 
-on_every_era!(messages_that_are_late_to_be_grouped_are_named, a_message_that_starves_the_inbox_is_named,);
+on_every_era!(always: a_message_that_starves_the_inbox_is_named);
+on_eras!([era_c C, era_d D, era_e_plus EPlus] messages_that_are_late_to_be_grouped_are_named);
 
 async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
-    if db.era() == Era::B {
-        return;
-    }
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let row = Row::outbox().stream(stream).at("-1h").column("coalesce_group", "totals");

@@ -13,12 +13,12 @@ use crate::support::row::Row;
 use crate::support::worker::Worker;
 
 on_every_era!(
-    blocked_streams_come_longest_waiting_first,
     a_stalled_projection_is_listed,
     a_command_names_the_table_where_the_id_is_in_two,
     under_a_filter_nothing_is_said_of_the_other_streams,
     what_live_instances_work_on_is_listed_on_request,
 );
+on_every_era!(always: blocked_streams_come_longest_waiting_first);
 
 async fn blocked_streams_come_longest_waiting_first(db: TestDatabase) {
     let streams: Vec<Uuid> = (0..3).map(|_| Uuid::now_v7()).collect();

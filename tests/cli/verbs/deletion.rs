@@ -9,10 +9,8 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
 
-on_every_era!(
-    a_row_that_is_allowed_to_run_is_not_deleted,
-    no_verb_silently_lets_a_row_wait_past_its_deletion
-);
+on_every_era!(no_verb_silently_lets_a_row_wait_past_its_deletion);
+on_every_era!(always: a_row_that_is_allowed_to_run_is_not_deleted);
 
 async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
     let gone = db.insert(Row::gone_instance()).await;

@@ -21,16 +21,19 @@ on_every_era_and_e!(
     give_up_settles_the_dead_letter,
     let_service_recover_leaves_it_due_and_says_what_follows,
     the_last_real_error_is_kept_exactly_once,
-    the_error_is_kept_however_the_service_function_treats_it,
     an_id_in_two_tables_keeps_the_error_of_each,
-    the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
     the_generation_is_that_of_the_newest_dead_letter,
-    without_a_generation_one_must_be_given,
     a_row_is_kept_if_the_service_function_makes_no_dead_letter_of_it,
     the_row_is_recorded_as_it_was,
     a_dry_run_names_no_dead_letter,
     an_earlier_dead_letter_that_brings_it_back_is_reported,
     an_unreplayable_row_gets_a_warning_and_can_be_undone,
+);
+on_every_era_and_e!(
+    always:
+    the_error_is_kept_however_the_service_function_treats_it,
+    the_reason_is_that_of_the_row_unless_it_is_at_the_cap,
+    without_a_generation_one_must_be_given,
 );
 
 /// A generation that promote finds.

@@ -19,8 +19,8 @@ on_every_era_and_e!(
     reset_attempts_gives_a_row_at_the_cap_another_try,
     release_frees_what_a_vanished_instance_holds,
     release_refuses_a_live_lease_and_a_row_without_one,
-    what_keeps_a_due_row_from_being_claimed_is_reported,
 );
+on_every_era_and_e!(always: what_keeps_a_due_row_from_being_claimed_is_reported);
 
 async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
     let mut worker = Worker::start(&db).await;
