@@ -2,10 +2,10 @@
 
 use uuid::Uuid;
 
-use super::Verb;
 use super::any_verb::Terms;
 use super::locked::{self, OnLocked};
 use super::outcome::{refused, refused_by_server};
+use super::{Verb, side_effects};
 use crate::domain::change::{ItemResult, Objection, Outcome, Planned};
 use crate::error::{Error, Result};
 use crate::store::AuditedTx;
@@ -80,17 +80,25 @@ async fn apply_each<V: Verb>(
     if ready.is_empty() {
         return Ok(Vec::new());
     }
-    if let Ok(outcomes) = tx.attempt(async |tx| verb.apply(tx, ready).await).await? {
+    if let Ok(outcomes) = tx.attempt(async |tx| apply(tx, verb, ready).await).await? {
         return Ok(outcomes);
     }
     let mut outcomes = Vec::with_capacity(ready.len());
     for one in ready {
-        match tx.attempt(async |tx| verb.apply(tx, std::slice::from_ref(one)).await).await? {
+        match tx.attempt(async |tx| apply(tx, verb, std::slice::from_ref(one)).await).await? {
             Ok(outcome) => outcomes.extend(outcome),
             Err(why) => outcomes.push(refused_by_server(one.1, &why)),
         }
     }
     Ok(outcomes)
+}
+
+async fn apply<V: Verb>(
+    tx: &mut AuditedTx<'_>,
+    verb: &V,
+    items: &[(i32, &Planned<V::Facts>)],
+) -> Result<Vec<Outcome>> {
+    side_effects::observe(tx, async |tx| verb.apply(tx, items).await).await
 }
 
 /// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was open, but a yes

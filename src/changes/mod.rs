@@ -16,6 +16,7 @@ mod requirements;
 mod run;
 pub mod second_person;
 pub mod selection;
+mod side_effects;
 mod subject;
 mod trial;
 pub mod verbs;

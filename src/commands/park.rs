@@ -3,7 +3,7 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::park::Parking;
+use crate::changes::verbs::park::{Parking, ResetFlag};
 use crate::changes::work;
 use crate::changes::work::retention::RetentionFlag;
 use crate::context::Context;
@@ -23,6 +23,8 @@ pub struct Park {
     #[command(flatten)]
     retention: RetentionFlag,
     #[command(flatten)]
+    reset: ResetFlag,
+    #[command(flatten)]
     guards: work::Guards,
     #[command(flatten)]
     change: ChangeFlags,
@@ -32,7 +34,7 @@ impl Park {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.guards.only(self.selection.table());
         let until = Moment::new("--until", self.until, work::RETRY_NOW)?;
-        let verb = Parking::new(until, self.retention, self.guards);
+        let verb = Parking::new(until, self.retention, self.reset, self.guards);
         self.selection.run(context, &verb, &self.change).await
     }
 }

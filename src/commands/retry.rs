@@ -3,6 +3,7 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
+use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::verbs::retry::Retrying;
 use crate::changes::work;
 use crate::changes::work::cap::CapFlags;
@@ -28,6 +29,8 @@ pub struct Retry {
     #[command(flatten)]
     guards: work::Guards,
     #[command(flatten)]
+    rerun: RerunGuard,
+    #[command(flatten)]
     change: ChangeFlags,
 }
 
@@ -35,7 +38,7 @@ impl Retry {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.guards.only(self.selection.table());
         let at = Moment::new("--at", self.at, work::RETRY_NOW)?;
-        let verb = Retrying::new(at, self.cap, self.retention, self.guards);
+        let verb = Retrying::new(at, self.cap, self.retention, self.guards, self.rerun);
         self.selection.run(context, &verb, &self.change).await
     }
 }

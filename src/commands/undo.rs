@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use super::operation::show::find;
 use crate::changes::bulk::BulkFlags;
+use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::verbs::undo::{Options, Undoing, check, items};
 use crate::changes::{self, Chosen};
 use crate::context::{Context, Previewed};
@@ -31,6 +32,8 @@ pub struct Undo {
     /// How many attempts the service makes; it warns of messages that have none left
     #[arg(long, help_heading = "Guards", value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
     max_attempts: i32,
+    #[command(flatten)]
+    rerun: RerunGuard,
     #[command(flatten)]
     obsolete: ObsoleteFlags,
     #[command(flatten)]
@@ -91,7 +94,14 @@ impl Undo {
         }
         context.store.aim_at(&found.service)?;
         let (reset_attempts, max_attempts) = (self.reset_attempts, self.max_attempts);
-        let verb = Undoing::new(Options { operation: id, action, method, reset_attempts, max_attempts });
+        let verb = Undoing::new(Options {
+            operation: id,
+            action,
+            method,
+            reset_attempts,
+            max_attempts,
+            rerun: self.rerun,
+        });
         let members = Members::DoneBy { operation: id, by_message: method.by_message() };
         let chosen = Chosen::new(members, json!({"operation": id}));
         let status = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;

@@ -3,6 +3,7 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
+use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::verbs::unpark::Unparking;
 use crate::changes::work;
 use crate::changes::work::cap::CapFlags;
@@ -23,13 +24,15 @@ pub struct Unpark {
     #[command(flatten)]
     guards: work::Guards,
     #[command(flatten)]
+    rerun: RerunGuard,
+    #[command(flatten)]
     change: ChangeFlags,
 }
 
 impl Unpark {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         self.guards.only(self.selection.table());
-        let verb = Unparking::new(self.cap, self.retention, self.guards);
+        let verb = Unparking::new(self.cap, self.retention, self.guards, self.rerun);
         self.selection.run(context, &verb, &self.change).await
     }
 }

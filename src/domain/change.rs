@@ -34,6 +34,8 @@ pub enum Action {
     ReleaseCohort,
     /// Deletes finished dead letters.
     Purge,
+    /// Deletes the dead letters and saved rows of a stream that the service has purged.
+    Erase,
     /// Brings purged dead letters back.
     Restore,
     /// Puts a dead letter's message into its work table with another body, as a new message.
@@ -71,6 +73,7 @@ impl Action {
         !matches!(
             self,
             Self::Purge
+                | Self::Erase
                 | Self::Restore
                 | Self::Undo
                 | Self::Runbook
@@ -130,6 +133,7 @@ impl Action {
         Self::Sweep,
         Self::ReleaseCohort,
         Self::Purge,
+        Self::Erase,
         Self::Restore,
         Self::Edit,
         Self::Import,
@@ -157,6 +161,7 @@ impl Action {
             Self::Hold => "held",
             Self::GiveUp => "given up",
             Self::Purge => "deleted",
+            Self::Erase => "erased",
             Self::Restore => "restored",
             Self::Edit => "edited",
             Self::Import => "imported",
@@ -183,6 +188,7 @@ impl Action {
             Self::Sweep => "sweep",
             Self::ReleaseCohort => "release-cohort",
             Self::Purge => "purge",
+            Self::Erase => "erase",
             Self::Restore => "restore",
             Self::Edit => "edit",
             Self::Import => "import",

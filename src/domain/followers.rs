@@ -55,6 +55,18 @@ pub struct RemainingRows {
     pub until: Option<Instant>,
 }
 
+/// The waiting rows behind row `id`, nearest first, without those in `away`.
+pub fn next_waiting(line: &[QueuedRow], id: Uuid, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
+    let Some(own) = line.iter().find(|row| row.message_id == id) else { return Vec::new() };
+    // Rows that share a place are claimed in the order of their ids.
+    let order = |row: &QueuedRow| (row.place, row.message_id);
+    let follows = |row: &&QueuedRow| row.shares_line(own) && row.waiting && order(row) > order(own);
+    let mut rows: Vec<_> =
+        line.iter().filter(follows).filter(|row| !away.contains(&row.message_id)).map(order).collect();
+    rows.sort_unstable();
+    rows.into_iter().map(|(_, id)| id).collect()
+}
+
 /// Counts the followers of row `id`, or returns `None` if it is missing.
 ///
 /// `line` holds every row of the stream. `away` holds the rows that the same change removes.

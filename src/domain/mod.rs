@@ -28,6 +28,7 @@ pub mod printed;
 pub mod recovery_policy;
 pub mod redact;
 pub mod replay;
+pub mod rerun;
 pub mod runbook;
 pub mod saga;
 pub mod scope;

@@ -61,6 +61,7 @@ pub const CHANGES: &[&str] = &[
     "stream quarantine",
     "stream unpark",
     "stream release",
+    "stream erase",
     "finding resolve",
     "saga compensate",
     "saga complete",

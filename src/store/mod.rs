@@ -29,6 +29,7 @@
 //! | `work` | the state of all three tables |
 //! | `events` | stored events with their bodies; `event_rows` does not look for the bodies |
 //! | `any_dead_letters` | the dead letters, or no rows if the service keeps none |
+//! | `purge_markers`, `stream_lifecycle` and others | those of a newer table, or none if the schema or the role's grants lack it |
 //!
 //! A shape has only the columns that the statement names. So a statement names a work table itself, or gets its name as `{table}`, if it
 //! takes the image of whole rows, and also if it locks or writes one. A test lists those that name one.

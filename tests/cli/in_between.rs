@@ -69,6 +69,7 @@ const NO_LOOK: &[&str] = &[
     "dlq note",
     "stream park",
     "stream unpark",
+    "stream erase",
     "dlq edit",
     "dlq sweep",
     "dlq release-cohort",

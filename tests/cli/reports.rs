@@ -105,6 +105,7 @@ const ARGUMENTS: &[(&str, &str)] = &[
     ("operation watch", "SETTLED"),
     ("stream park", "STREAM CHANGE"),
     ("stream unpark", "STREAM CHANGE"),
+    ("stream erase", "--all CHANGE"),
     ("operation undo", "FIRST CHANGE"),
     ("undo", "SECOND CHANGE"),
     ("operation approve", "AWAITS --reason r --dry-run"),

@@ -9,6 +9,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::closed_sagas::ClosedSagas;
+use super::rerun;
 use crate::changes::work::BREAK_AT_MOST_ONCE;
 use crate::domain::change::{Objection, Planned};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -18,6 +19,7 @@ use crate::domain::replay::choice::{
     Candidate, Rivalry, only_by_service, replay_table, rivalry, unrecovered,
 };
 use crate::domain::replay::objections::{has_run, not_ours};
+use crate::domain::rerun::Route;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::flags::recorded::overrides;
@@ -25,6 +27,7 @@ use crate::settings::Settings;
 use crate::store::ReadTx;
 use crate::store::service::dead_letters::{self, ResolvedLetter, UnreadableLetter};
 use crate::store::service::replay_owners;
+use crate::store::service::rerun::EvidenceById;
 
 overrides! {
     // Flags of verbs after which the service may run a message again.
@@ -36,6 +39,8 @@ overrides! {
         assume_own = "assume-own",
         /// Include messages that were put back before; they have probably run, and run again
         again = "again",
+        /// Include messages that would run after newer ones of their stream
+        allow_out_of_order = "allow-out-of-order",
         /// Include messages of sagas that have ended or are being undone
         include_closed_sagas = "include-closed-sagas",
     }
@@ -60,19 +65,25 @@ impl Handover {
         self.guard.given()
     }
 
-    /// Adds the objections of [`object`], and objects to messages of closed sagas.
+    /// Checks whether the messages may run again, adds the objections of [`object`], and objects to messages of closed
+    /// sagas.
     pub async fn check<F: AsRef<ResolvedLetter>>(
         &self,
         tx: &mut ReadTx<'_>,
         planned: &mut [Planned<F>],
     ) -> Result<()> {
-        object(tx, planned).await?;
+        let evidence = rerun::check_dead_letters(tx, planned, Route::Recovery, open_letter).await?;
+        object(tx, planned, &evidence).await?;
         self.sagas.check(tx, planned).await
     }
 }
 
 /// Objects to messages that may belong to another service, could run twice, or must run at most once.
-pub async fn object<F: AsRef<ResolvedLetter>>(tx: &mut ReadTx<'_>, planned: &mut [Planned<F>]) -> Result<()> {
+pub async fn object<F: AsRef<ResolvedLetter>>(
+    tx: &mut ReadTx<'_>,
+    planned: &mut [Planned<F>],
+    evidence: &EvidenceById,
+) -> Result<()> {
     let several = tx.capabilities().services.len() > 1;
     let (owners, unreadable) = owners(tx, planned).await?;
     let ids: Vec<Uuid> = letters(planned).map(|letter| letter.dead_letter_id).collect();
@@ -86,7 +97,9 @@ pub async fn object<F: AsRef<ResolvedLetter>>(tx: &mut ReadTx<'_>, planned: &mut
         if back.contains(&letter.dead_letter_id) {
             item.objections.push(already_back(letter));
         }
-        if before.get(&letter.dead_letter_id) == Some(&false) {
+        let never_ran =
+            evidence.get(&letter.dead_letter_id).is_some_and(|known| known.completed == Some(false));
+        if before.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
             item.objections.push(has_run(replay_table(letter)));
         }
         item.objections.extend(owners.values().find_map(|other| runs_from(letter, other)));
@@ -95,6 +108,11 @@ pub async fn object<F: AsRef<ResolvedLetter>>(tx: &mut ReadTx<'_>, planned: &mut
         item.objections.extend(at_most_once(found));
     }
     Ok(())
+}
+
+fn open_letter<F: AsRef<ResolvedLetter>>(item: &Planned<F>) -> Option<Uuid> {
+    let letter = &item.facts.as_ref()?.as_ref().letter;
+    unrecovered(letter).then_some(letter.dead_letter_id)
 }
 
 fn already_back(letter: &DeadLetter) -> Objection {

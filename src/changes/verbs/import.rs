@@ -8,14 +8,17 @@ use uuid::Uuid;
 
 use super::disposition::Author;
 use super::import_file::{self, ImportFile};
+use super::rerun::{self, RerunGuard};
 use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::context::Context;
 use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
 use crate::domain::printed::command;
+use crate::domain::rerun::{Route, objections};
 use crate::domain::tables::SourceTable;
 use crate::domain::tables::table_name;
 use crate::error::{Error, Result};
 use crate::store::service::dead_letter_copies::{self, Arrival};
+use crate::store::service::rerun::of_exported;
 use crate::store::service::writes::imports;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -56,13 +59,20 @@ pub async fn importing(
             "nothing was changed: {what} differs from the file that was planned"
         )));
     }
-    Ok(Importing { lines, name, as_they_were: parameters["as_they_were"] == true, author })
+    Ok(Importing {
+        lines,
+        name,
+        as_they_were: parameters["as_they_were"] == true,
+        rerun: RerunGuard::recorded(parameters),
+        author,
+    })
 }
 
 pub struct Importing {
     pub lines: ImportFile,
     pub name: String,
     pub as_they_were: bool,
+    pub rerun: RerunGuard,
     pub author: Author,
 }
 
@@ -82,6 +92,24 @@ impl Importing {
 
     fn read(&self, ids: &[Uuid]) -> Result<Vec<String>> {
         ids.iter().map(|id| self.lines.line(*id)).collect()
+    }
+
+    /// Checks the dead letters that the service would recover by itself. Those of purged streams are never imported.
+    async fn check_rerun(&self, tx: &mut ReadTx<'_>, planned: &mut [Planned<Arrival>]) -> Result<()> {
+        rerun::refuse_purged(tx, planned).await?;
+        let runs = |item: &Planned<Arrival>| {
+            self.as_they_were && item.objections.is_empty() && item.facts.as_ref().is_some_and(|one| one.due)
+        };
+        let ids: Vec<Uuid> = planned.iter().filter(|item| runs(item)).map(|item| item.named).collect();
+        if ids.is_empty() {
+            return Ok(());
+        }
+        let evidence = of_exported(tx, self.read(&ids)?).await?;
+        for item in planned {
+            let known = evidence.get(&item.named);
+            item.objections.extend(known.into_iter().flat_map(|known| objections(known, Route::Recovery)));
+        }
+        Ok(())
     }
 
     fn judge(&self, id: Uuid, arrival: std::result::Result<Arrival, String>) -> Planned<Arrival> {
@@ -139,7 +167,7 @@ impl Verb for Importing {
     }
 
     fn given(&self) -> Vec<&'static str> {
-        Vec::new()
+        self.rerun.given()
     }
 
     fn parameters(&self) -> Value {
@@ -150,7 +178,10 @@ impl Verb for Importing {
         let mut planned = Vec::with_capacity(ids.len());
         for portion in self.portions(ids) {
             let arrivals = dead_letter_copies::arrivals(tx, &self.read(portion)?).await?;
-            planned.extend(portion.iter().zip(arrivals).map(|(id, arrival)| self.judge(*id, arrival)));
+            let mut items: Vec<_> =
+                portion.iter().zip(arrivals).map(|(id, arrival)| self.judge(*id, arrival)).collect();
+            self.check_rerun(tx, &mut items).await?;
+            planned.append(&mut items);
         }
         Ok(planned)
     }
@@ -170,15 +201,13 @@ impl Verb for Importing {
         for portion in self.portions(&ids) {
             let lines = self.read(portion)?;
             let of_portion = items.iter().filter(|(_, item)| portion.contains(&item.named));
-            let messages: Vec<Uuid> =
-                of_portion.filter_map(|(_, item)| Some(item.target.as_ref()?.message_id)).collect();
+            let arrivals: Vec<&Arrival> = of_portion.filter_map(|(_, item)| item.facts.as_ref()).collect();
             let (hold, entry) = (!self.as_they_were, self.author.entry());
-            came.extend(imports::import(tx, &lines, &messages, hold, entry).await?);
+            came.extend(imports::import(tx, &lines, &arrivals, hold, entry).await?);
         }
         let outcome = |item: &Planned<Arrival>| {
-            if let Some(left) = came.get(&item.named) {
-                let after = json!({"dead_letter_id": item.named, "left": left});
-                return done(item, item.effect.clone(), after);
+            if let Some(after) = came.get(&item.named) {
+                return done(item, item.effect.clone(), after.clone());
             }
             Outcome {
                 code: Some("already-there".to_owned()),

@@ -4,6 +4,7 @@
 
 mod closed_sagas;
 pub mod disposition;
+pub mod erase;
 pub mod give_up;
 pub mod handover;
 pub mod hold;
@@ -18,6 +19,7 @@ pub mod purge;
 pub mod release;
 pub mod release_cohort;
 pub mod replay;
+pub mod rerun;
 pub mod resolve;
 pub mod restore;
 pub mod retry;

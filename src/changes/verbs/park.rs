@@ -16,29 +16,36 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::moment::Moment;
+use crate::flags::recorded::overrides;
 use crate::store::{AuditedTx, ReadTx};
 
 /// Rebuilds the verb from a recorded plan. Fails if the recorded time is invalid or has passed.
 pub fn parking(parameters: &Value) -> Result<impl Verb + use<>> {
     let until = parameters["until"].as_str().filter(|until| *until != "infinity").map(str::to_owned);
     let until = Moment::new("--until of the plan", until, work::PLAN_ANEW)?;
-    Ok(Parking::new(until, RetentionFlag::recorded(parameters), work::Guards::recorded(parameters)))
+    let (retention, reset) = (RetentionFlag::recorded(parameters), ResetFlag::recorded(parameters));
+    Ok(Parking::new(until, retention, reset, work::Guards::recorded(parameters)))
+}
+
+overrides! {
+    #[command(next_help_heading = "Guards")]
+    pub struct ResetFlag {
+        /// Reset the number of attempts, so that the service's maintenance doesn't dead-letter the message
+        reset_attempts = "reset-attempts",
+    }
 }
 
 pub struct Parking {
     until: Moment,
     retention: RetentionFlag,
+    reset: ResetFlag,
     guards: work::Guards,
     lines: Lines,
 }
 
 impl Parking {
-    pub fn new(until: Moment, retention: RetentionFlag, guards: work::Guards) -> Self {
-        Self { until, retention, guards, lines: Lines::default() }
-    }
-
-    pub fn indefinitely(retention: RetentionFlag, guards: work::Guards) -> Self {
-        Self::new(Moment::none(), retention, guards)
+    pub fn new(until: Moment, retention: RetentionFlag, reset: ResetFlag, guards: work::Guards) -> Self {
+        Self { until, retention, reset, guards, lines: Lines::default() }
     }
 
     fn until(&self) -> Instant {
@@ -61,6 +68,7 @@ impl Verb for Parking {
     fn given(&self) -> Vec<&'static str> {
         let mut given = self.guards.given();
         given.extend(self.retention.given());
+        given.extend(self.reset.given());
         given
     }
 
@@ -93,7 +101,14 @@ impl Verb for Parking {
             item.objections.extend(work::state_missing(row, self.guards.table()));
             item.objections.extend(work::coalescing(row));
             item.warnings.extend(self.lines.freezes(row));
-            if until != Instant::Infinity && row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
+            if let Some(fate) = cap::fate_while_parked(row, tx.capabilities()) {
+                let promote = work::instead("promote", row.message_id, self.guards.table());
+                let message = format!("{fate}; {promote} holds it as a dead letter instead");
+                item.objections.push(Objection::unless(cap::RESET, "past-cap", message));
+            } else if until != Instant::Infinity
+                && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
+                && !self.reset.reset_attempts
+            {
                 item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
             }
             retention::check(item, Some(until), (retention, now), self.guards.table());
@@ -121,6 +136,7 @@ impl Verb for Parking {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<WorkRow>)],
     ) -> Result<Vec<Outcome>> {
-        work::reschedule(tx, items, false, &Renewals::default(), |_| Some(self.until())).await
+        work::reschedule(tx, items, self.reset.reset_attempts, &Renewals::default(), |_| Some(self.until()))
+            .await
     }
 }

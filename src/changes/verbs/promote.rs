@@ -26,6 +26,7 @@ use crate::store::service::dead_letters::{self, ResolvedLetter};
 use crate::store::service::notify::{self, Notified};
 use crate::store::service::writes::dispositions::{self, Decision, LetterState};
 use crate::store::service::writes::linked;
+use crate::store::service::writes::progress::{self, Progress};
 use crate::store::service::writes::promotion::{self, Move};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -143,6 +144,8 @@ impl Promoting {
         images::of_work_rows(tx, table, &ordinals, &change.ids).await?;
         let others = linked::look(tx, &change.ids).await?;
         moved.others.extend(others.into_iter().filter_map(|other| Some((message_of(&other)?, other))));
+        let events = rows.iter().filter_map(|(_, row)| progress::event_of(row));
+        moved.progress.read(tx, events).await?;
         let refused = promotion::move_rows(tx, table, &change, self.generation()).await?;
         let done: Vec<&WorkRow> =
             rows.iter().map(|(_, row)| *row).filter(|row| !refused.contains_key(&row.message_id)).collect();
@@ -219,6 +222,8 @@ struct MoveResults {
     notified: BTreeMap<WorkTable, Notified>,
     /// Message ids and before-images of other dead letters, which the service settles when their message is moved.
     others: Vec<(Uuid, Value)>,
+    /// The progress of collective events before the move marked it as abandoned.
+    progress: Progress,
 }
 
 /// Reads the message id from the image of a dead letter.
@@ -451,6 +456,11 @@ impl Promoting {
         if !others.is_empty() {
             after["others"] = json!(others);
         }
+        let followers = self.lines.next_waiting(row, away);
+        if !followers.is_empty() {
+            after["followers"] = json!(followers);
+        }
+        moved.progress.record(progress::event_of(row), &mut after);
         let mut outcome = done(item, work::with_notified(&message, moved.notified.get(&row.table)), after);
         if let Some(target) = &mut outcome.target {
             target.dead_letter_id = letter;

@@ -1,5 +1,7 @@
 //! The rules of `dlq purge`.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -12,6 +14,7 @@ use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::store::service::dead_letters::ResolvedLetter;
+use crate::store::service::writes::progress::{self, Progress};
 use crate::store::service::writes::purges;
 use crate::store::{AuditedTx, ReadTx};
 
@@ -55,9 +58,15 @@ impl Verb for Purging {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
         let mut planned = disposition::find(tx, ids, true).await?;
         handover::check_deletion(tx, &mut planned).await?;
+        let (events, progress) = collective_progress(tx, planned.iter()).await?;
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
+            if events.get(&letter.dead_letter_id).is_some_and(|event| progress.is_partial(*event)) {
+                let lost =
+                    "its collective event was partly applied, and the service deletes that progress with it";
+                item.warnings.push(format!("{lost}; `dlq restore` brings both back"));
+            }
             if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
                 let message = format!("it is {}, neither recovered nor given up", letter.recovery_status);
                 item.objections.push(Objection::new("unfinished", message));
@@ -78,11 +87,13 @@ impl Verb for Purging {
     ) -> Result<Vec<Outcome>> {
         disposition::record_before(tx, items).await?;
         let ids: Vec<Uuid> = items.iter().filter_map(|(_, item)| dead_letter_id(item)).collect();
+        let (events, progress) = collective_progress(tx, items.iter().map(|(_, item)| *item)).await?;
         let purged = purges::purge(tx, &ids).await?;
         let outcome = |item: &Planned<ResolvedLetter>| {
             let Some(found) = &item.facts else { return moved(item) };
             if purged.contains(&found.letter.dead_letter_id) {
-                let after = json!({"status": "purged", "was": found.letter.recovery_status.to_string()});
+                let mut after = json!({"status": "purged", "was": found.letter.recovery_status.to_string()});
+                progress.record(events.get(&found.letter.dead_letter_id).copied(), &mut after);
                 return done(item, item.effect.clone(), after);
             }
             // The row is locked and finished, so this is the only remaining reason why it was not deleted.
@@ -98,4 +109,18 @@ impl Verb for Purging {
         };
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())
     }
+}
+
+/// Finds the collective events of the dead letters, by dead letter, and reads their progress.
+async fn collective_progress(
+    tx: &mut ReadTx<'_>,
+    planned: impl Iterator<Item = &Planned<ResolvedLetter>>,
+) -> Result<(BTreeMap<Uuid, Uuid>, Progress)> {
+    let letters = planned.filter_map(|item| item.facts.as_ref()).map(|found| &found.letter);
+    let items =
+        letters.filter(|letter| letter.perspective_name.is_some()).map(|letter| letter.dead_letter_id);
+    let events = progress::events_of_letters(tx, items.collect()).await?;
+    let mut progress = Progress::default();
+    progress.read(tx, events.values().copied()).await?;
+    Ok((events, progress))
 }

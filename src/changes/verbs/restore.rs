@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::changes::{Locks, OnLocked, Verb, done, moved};
+use super::rerun;
+use crate::changes::{Locks, OnLocked, Verb, done, moved, side_effects};
 use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
 use crate::error::{Error, Result};
 use crate::store::record::retention::{self, Pruned};
@@ -40,10 +41,10 @@ impl Verb for Restoring {
         let pruned = retention::pruned(tx, self.purge).await?;
         let unknown =
             |id| Planned::unknown(id, format!("the operation {} deleted no such dead letter", self.purge));
-        Ok(ids
-            .iter()
-            .map(|&id| purged.remove(&id).map_or_else(|| unknown(id), |purged| plan(purged, pruned)))
-            .collect())
+        let plan = |&id: &Uuid| purged.remove(&id).map_or_else(|| unknown(id), |purged| plan(purged, pruned));
+        let mut planned: Vec<Planned<Purged>> = ids.iter().map(plan).collect();
+        rerun::refuse_purged(tx, &mut planned).await?;
+        Ok(planned)
     }
 
     /// There is no row to lock yet. If two sessions insert the same one, only one succeeds.
@@ -79,6 +80,7 @@ fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
         let message = format!("the table has lost columns that the record has: {fields}");
         objections.push(Objection::new("columns", message));
     }
+    warnings.extend(purged.side_effects.as_ref().and_then(side_effects::not_undone));
     if purged.recovered {
         warnings.push("it was recovered: the service deletes it again after a while".to_owned());
     }
@@ -92,7 +94,7 @@ fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
         }),
         objections,
         warnings,
-        effect: "restored as it was".to_owned(),
+        effect: "restored".to_owned(),
         facts: Some(purged),
     }
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::rerun::{self, RerunGuard};
 use crate::changes::work;
 use crate::changes::work::cap::CapFlags;
 use crate::changes::work::line::Lines;
@@ -27,6 +28,7 @@ pub fn retrying(parameters: &Value) -> Result<impl Verb + use<>> {
         recorded::options(parameters)?,
         RetentionFlag::recorded(parameters),
         work::Guards::recorded(parameters),
+        RerunGuard::recorded(parameters),
     ))
 }
 
@@ -36,12 +38,19 @@ pub struct Retrying {
     renewals: Renewals,
     cap: CapFlags,
     guards: work::Guards,
+    rerun: RerunGuard,
     lines: Lines,
 }
 
 impl Retrying {
-    pub fn new(at: Moment, cap: CapFlags, retention: RetentionFlag, guards: work::Guards) -> Self {
-        Self { at, cap, retention, guards, renewals: Renewals::default(), lines: Lines::default() }
+    pub fn new(
+        at: Moment,
+        cap: CapFlags,
+        retention: RetentionFlag,
+        guards: work::Guards,
+        rerun: RerunGuard,
+    ) -> Self {
+        Self { at, cap, retention, guards, rerun, renewals: Renewals::default(), lines: Lines::default() }
     }
 }
 
@@ -59,6 +68,7 @@ impl Verb for Retrying {
 
     fn given(&self) -> Vec<&'static str> {
         let mut given = self.guards.given();
+        given.extend(self.rerun.given());
         given.extend(self.retention.given());
         given.extend(self.cap.given());
         given
@@ -96,6 +106,8 @@ impl Verb for Retrying {
             self.renewals.check(item, at, (retention, now), self.guards.table());
             self.cap.check(item);
         }
+        rerun::check_work_rows(tx, &mut planned, |row| row.parked().then_some((row.table, row.message_id)))
+            .await?;
         work::warn_about_parked(tx, &mut planned).await?;
         Ok(planned)
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use super::rerun::{self, RerunGuard};
 use crate::changes::work;
 use crate::changes::work::cap::CapFlags;
 use crate::changes::work::line::Lines;
@@ -25,6 +26,7 @@ pub fn unparking(parameters: &Value) -> Result<impl Verb + use<>> {
         recorded::options(parameters)?,
         RetentionFlag::recorded(parameters),
         work::Guards::recorded(parameters),
+        RerunGuard::recorded(parameters),
     ))
 }
 
@@ -34,6 +36,7 @@ pub struct Unparking {
     retention: RetentionFlag,
     renewals: Renewals,
     guards: work::Guards,
+    rerun: RerunGuard,
 }
 
 /// The schedule that a parked row returns to.
@@ -79,8 +82,8 @@ fn back(row: &WorkRow, ours: Option<&Park>, now: Instant) -> Option<RestoredSche
 }
 
 impl Unparking {
-    pub fn new(cap: CapFlags, retention: RetentionFlag, guards: work::Guards) -> Self {
-        Self { cap, retention, guards, renewals: Renewals::default(), lines: Lines::default() }
+    pub fn new(cap: CapFlags, retention: RetentionFlag, guards: work::Guards, rerun: RerunGuard) -> Self {
+        Self { cap, retention, guards, rerun, renewals: Renewals::default(), lines: Lines::default() }
     }
 }
 
@@ -98,6 +101,7 @@ impl Verb for Unparking {
 
     fn given(&self) -> Vec<&'static str> {
         let mut given = self.guards.given();
+        given.extend(self.rerun.given());
         given.extend(self.cap.given());
         given.extend(self.retention.given());
         given
@@ -141,6 +145,8 @@ impl Verb for Unparking {
             self.renewals.check(item, due, (retention, now), self.guards.table());
             self.cap.check(item);
         }
+        rerun::check_work_rows(tx, &mut planned, |row| row.parked().then_some((row.table, row.message_id)))
+            .await?;
         work::warn_about_parked(tx, &mut planned).await?;
         Ok(planned)
     }

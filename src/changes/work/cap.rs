@@ -6,8 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{Objection, Planned};
+use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::flags::at_least::at_least;
+use crate::store::service::capabilities::Capabilities;
 
 pub const RESET: &str = "--reset-attempts";
 
@@ -56,4 +58,15 @@ pub fn fate(row: &WorkRow, cap: i32) -> String {
         "it has used {} of {cap} {what}: the service moves it to the dead letters without running it",
         row.tries()
     )
+}
+
+/// Describes what maintenance does to an inbox row past the cap, even if it is parked (facts §6.35).
+pub fn fate_while_parked(row: &WorkRow, schema: &Capabilities) -> Option<String> {
+    let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
+    (is_exhausted && schema.function("wh_drop_exhausted_inbox_rows")).then(|| {
+        format!(
+            "it has {} attempts, so the service's maintenance would dead-letter it even while parked, and recovery would run it",
+            row.attempts
+        )
+    })
 }

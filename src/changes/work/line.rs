@@ -56,6 +56,18 @@ impl Lines {
         followers::behind(self.lines.borrow().as_ref()?.get(&row.table)?, row.message_id, away)
     }
 
+    /// The first few outbox rows that wait behind this one. A promote records them, because rows leave no trace after
+    /// they run.
+    pub fn next_waiting(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
+        const FEW: usize = 5;
+        let lines = self.lines.borrow();
+        let line = lines.as_ref().and_then(|lines| lines.get(&row.table));
+        let line = line.filter(|_| row.table == WorkTable::Outbox && self.stands_in_line(row));
+        let mut next = line.map_or_else(Vec::new, |line| followers::next_waiting(line, row.message_id, away));
+        next.truncate(FEW);
+        next
+    }
+
     /// The warning before a row is scheduled for later: what it freezes, or that it freezes nothing.
     pub fn freezes(&self, row: &WorkRow) -> Option<String> {
         row.stream_id?;

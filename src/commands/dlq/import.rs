@@ -7,6 +7,7 @@ use crate::changes::bulk::BulkFlags;
 use crate::changes::verbs::disposition::Author;
 use crate::changes::verbs::import::{Importing, scan};
 use crate::changes::verbs::import_file;
+use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::{self, Chosen};
 use crate::context::Context;
 use crate::domain::change::Action;
@@ -27,6 +28,8 @@ pub struct Import {
     /// neither recovered nor given up are held
     #[arg(long)]
     as_they_were: bool,
+    #[command(flatten)]
+    rerun: RerunGuard,
     #[command(flatten)]
     change: ChangeFlags,
     /// Do nothing if the file has more dead letters
@@ -55,8 +58,13 @@ impl Import {
                 ),
             ));
         }
-        let verb =
-            Importing { lines, name: absolute_path(self.file), as_they_were: self.as_they_were, author };
+        let verb = Importing {
+            lines,
+            name: absolute_path(self.file),
+            as_they_were: self.as_they_were,
+            rerun: self.rerun,
+            author,
+        };
         let bulk = BulkFlags { max_items: self.max_items, chunk: Some(self.chunk), ..BulkFlags::default() };
         let chosen = Chosen::new(Members::Ids(ids), json!({"file": verb.name, "ids": count}));
         changes::run(context, &verb, &chosen, &self.change, &bulk).await

@@ -10,12 +10,16 @@ use crate::domain::diagnosis::Circumstances;
 use crate::domain::diagnosis::InstanceFacts;
 use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
+use crate::store::ReadTx;
+use crate::store::record::erasure;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::doctor::{self, Function, Indexes, OddRows, REQUIRED, Twins};
 use crate::store::service::instances;
 use crate::store::service::parts::{self, Part};
 use crate::store::service::privileges;
+use crate::store::service::rerun::PURGE_MARKERS;
 use crate::store::service::streams::{self, BlockedFilter};
 
 /// The time limit for a search without an index.
@@ -70,6 +74,8 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         "twin-dead-letters",
         found.map(|found| found.as_ref().map(twins).into_iter().collect()),
     )?);
+    let found = store.read_of(service, async |tx| purged_streams(tx).await).await;
+    findings.extend(isolated("purged-streams", found)?);
     let found = store.read_of(service, async |tx| doctor::unplaced_outbox_rows(tx).await).await;
     findings.extend(isolated("outbox-position", found.map(|found| found.iter().map(unplaced).collect()))?);
     let found = store.read_of(service, async |tx| doctor::stateless_inbox_rows(tx).await).await;
@@ -191,6 +197,29 @@ fn twins(twins: &Twins) -> Finding {
     Finding::new(Status::Warning, "twin-dead-letters", text)
         .remedy("replay from the service's schema only; no service reads the copies in public")
         .remedy("ask the service's team to delete the copies in public when all services have moved")
+}
+
+/// Reports what is left of streams that the service has purged.
+async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+    const CHECK: &str = "purged-streams";
+    if !tx.can_check(PURGE_MARKERS) {
+        return Ok(Vec::new());
+    }
+    let left = erasure::leftovers(tx, None).await?;
+    if left.is_empty() {
+        return Ok(vec![Finding::ok(CHECK, "nothing is left of purged streams")]);
+    }
+    let text = format!(
+        "{} {} and {} in the audit log",
+        counted(left.len(), "purged stream still has", "purged streams still have"),
+        counted(left.iter().map(|left| left.dead_letters).sum::<i64>(), "dead letter", "dead letters"),
+        counted(left.iter().map(|left| left.saved_rows).sum::<i64>(), "saved row", "saved rows"),
+    );
+    let erase = command!("stream erase --all").of(tx.capabilities().service.as_str());
+    let finding = Finding::new(Status::Warning, CHECK, text)
+        .remedy("delete them, because they hold payloads and the service may recover the dead letters:")
+        .remedy(erase.line());
+    Ok(vec![finding])
 }
 
 fn unplaced(found: &OddRows) -> Finding {

@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::show::{about, expect, find_open, reason};
 use crate::changes::bulk::pace::{Pace, PaceFlags};
 use crate::changes::verbs::disposition::Author;
+use crate::changes::verbs::erase::Erasing;
 use crate::changes::verbs::give_up::giving_up;
 use crate::changes::verbs::hold::holding;
 use crate::changes::verbs::import::importing;
@@ -125,6 +126,7 @@ impl Apply {
                 bulk::apply(context, &release, request, &by, chunk).await
             }
             Action::Purge => bulk::apply(context, &purging(parameters), request, &by, chunk).await,
+            Action::Erase => bulk::apply(context, &Erasing, request, &by, chunk).await,
             Action::Restore => bulk::apply(context, &restoring(parameters)?, request, &by, chunk).await,
             Action::Note => bulk::apply(context, &noting(parameters, context)?, request, &by, chunk).await,
             Action::Promote => {

@@ -2,6 +2,7 @@
 
 pub mod blocked;
 pub mod blocked_one;
+pub mod erase;
 pub mod park;
 pub mod show;
 pub mod unpark;
@@ -25,6 +26,8 @@ pub enum Command {
     /// Let the messages run again that `stream park` parked
     #[command(visible_alias = "release")]
     Unpark(unpark::Unpark),
+    /// Delete the dead letters and saved rows of streams that the service has purged
+    Erase(erase::Erase),
 }
 
 impl Command {
@@ -34,6 +37,7 @@ impl Command {
             Self::Show(command) => command.run(context).await,
             Self::Park(command) => command.run(context).await,
             Self::Unpark(command) => command.run(context).await,
+            Self::Erase(command) => command.run(context).await,
         }
     }
 }

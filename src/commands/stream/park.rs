@@ -5,7 +5,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::park::Parking;
+use crate::changes::verbs::park::{Parking, ResetFlag};
 use crate::changes::work::Guards;
 use crate::changes::work::retention::RetentionFlag;
 use crate::changes::{self, Chosen};
@@ -14,6 +14,7 @@ use crate::domain::filter::{MessageFilter, WorkFilter};
 use crate::domain::printed::command;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{ExitStatus, Result};
+use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
 use crate::store::service::streams::{Subject, resolve};
@@ -25,6 +26,8 @@ pub struct Park {
     id: Uuid,
     #[command(flatten)]
     retention: RetentionFlag,
+    #[command(flatten)]
+    reset: ResetFlag,
     #[command(flatten)]
     guards: Guards,
     #[command(flatten)]
@@ -40,7 +43,7 @@ impl Park {
             messages: MessageFilter { stream_ids: vec![stream], ..MessageFilter::default() },
             ..WorkFilter::default()
         };
-        let verb = Parking::indefinitely(self.retention, self.guards);
+        let verb = Parking::new(Moment::none(), self.retention, self.reset, self.guards);
         let chosen = Chosen::new(Members::WorkRows(Box::new(filter)), json!({"quarantine": stream}));
         let status = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         context.console.note(

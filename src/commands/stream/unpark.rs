@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use super::park::stream_of;
 use crate::changes::bulk::BulkFlags;
+use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::verbs::unpark::Unparking;
 use crate::changes::work::Guards;
 use crate::changes::work::cap::CapFlags;
@@ -29,6 +30,8 @@ pub struct Unpark {
     #[command(flatten)]
     guards: Guards,
     #[command(flatten)]
+    rerun: RerunGuard,
+    #[command(flatten)]
     bulk: BulkFlags,
     #[command(flatten)]
     change: ChangeFlags,
@@ -38,7 +41,7 @@ impl Unpark {
     /// Messages that were parked individually stay parked.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let stream = stream_of(context, self.id).await?;
-        let verb = Unparking::new(self.cap, self.retention, self.guards);
+        let verb = Unparking::new(self.cap, self.retention, self.guards, self.rerun);
         let chosen = Chosen::new(Members::Quarantined(stream), json!({"release": stream}));
         changes::run(context, &verb, &chosen, &self.change, &self.bulk).await
     }

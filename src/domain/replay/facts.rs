@@ -6,6 +6,7 @@ use super::choice::Choice;
 use super::held::Holder;
 use super::order::LaterRan;
 use super::placement::Place;
+use crate::domain::rerun::Evidence;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 
@@ -20,6 +21,7 @@ pub struct Facts {
     /// The all-zero id of old producers becomes `None` (facts §6.17).
     pub stream_id: Option<Uuid>,
     pub details: Details,
+    pub evidence: Evidence,
     /// The fallback when there is no before-image.
     pub habits: Habits,
     /// Whether later messages ran, and by what evidence.
@@ -80,6 +82,8 @@ pub struct Details {
     pub observations: Option<i32>,
     /// The position of the projection's cursor relative to the event.
     pub cursor: super::order::Cursor,
+    /// A message that waited behind it when it was promoted has run since.
+    pub follower_ran: bool,
 }
 
 /// Our copy of a row from before it was changed.

@@ -4,23 +4,22 @@ use uuid::Uuid;
 
 use super::choice::{Candidate, unrecovered};
 use super::facts::{Body, Details, Facts};
-use super::order::{Cursor, LaterRan};
+use super::order::Cursor;
 use super::ownership::Owner;
-use super::placement::Place;
+use super::placement::{Place, Tail};
 use super::restore::Restoration;
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::printed::command;
 use crate::domain::recovery_policy::policy;
+use crate::domain::rerun::{self, AGAIN, ALLOW_OUT_OF_ORDER, Route};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::tools::instant::Instant;
 
 /// Allows a dead letter that may belong to another service.
 pub const ASSUME_OWN: &str = "--assume-own";
-/// Allows a message that may have run before.
-pub const AGAIN: &str = "--again";
 /// The warning that the receiver may drop the message as a duplicate.
 pub const MAY_BE_DROPPED: &str =
     "the receiver may ignore it: it drops an id that it saw before (within 30 days by default)";
@@ -47,17 +46,21 @@ pub struct Rules {
 
 /// All objections, the most serious first.
 pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
-    let mut found: Vec<Objection> =
-        [identity(facts), state(facts, rules), destination(facts, restoration, rules)]
-            .into_iter()
-            .flatten()
-            .collect();
+    if let Some(at) = facts.evidence.stream.purged_at {
+        return vec![rerun::purged(at)];
+    }
+    let mut found = identity(facts);
+    found.extend(state(facts, rules));
+    if unrecovered(&facts.choice.chosen.letter) {
+        found.extend(rerun::objections(&facts.evidence, Route::Replay));
+    }
+    found.extend(destination(facts, restoration, rules));
     if rules.follows_message && unrecovered(&facts.choice.chosen.letter) && was_put_back(facts) {
         found.push(has_run(facts.table));
     }
     found.extend(owner(facts, rules));
     found.extend(guarantees(facts, restoration, rules));
-    found.extend(order(facts));
+    found.extend(rerun::out_of_order(facts.ran.0, &facts.ran.1, Route::Replay));
     found
 }
 
@@ -164,7 +167,12 @@ pub fn has_run(table: Option<WorkTable>) -> Objection {
 /// letter once its tries are used up (facts §7).
 fn was_put_back(facts: &Facts) -> bool {
     let (choice, details) = (&facts.choice, &facts.details);
-    details.tried && !details.present && choice.newer.is_none() && choice.recovered_since.is_none()
+    details.tried && may_have_run(facts) && choice.newer.is_none() && choice.recovered_since.is_none()
+}
+
+/// Whether the message has left its work table, and the service has no evidence that it never ran.
+fn may_have_run(facts: &Facts) -> bool {
+    !facts.details.present && facts.evidence.completed != Some(false)
 }
 
 /// Reasons of messages that were never stored, so that their events are not in the event store (facts §6.34).
@@ -189,10 +197,7 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         found.push(Objection::new("already-back", message));
     }
     let reason = letter.failure_reason;
-    if reason == FailureReason::AWAITING_RESTORE {
-        let message = "its stream is being restored, and the service puts it back after that";
-        found.push(Objection::new("awaits-restore", message));
-    } else if rules.follows_message
+    if rules.follows_message
         && table == WorkTable::Inbox
         && !facts.handed_over
         && restoration.lost.contains(&"is_event")
@@ -268,7 +273,7 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
     if let (Some(newer), Some(table)) = (facts.choice.recovered_since, facts.table)
         && unrecovered(letter)
         && recovered_instead(facts, rules).is_none()
-        && !facts.details.present
+        && may_have_run(facts)
     {
         let message = format!(
             "its newer dead letter {newer} was put back, and the message is no longer in the {table}: it ran since, or it was deleted there"
@@ -296,19 +301,12 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
     found
 }
 
-/// Objections to running after later messages.
-fn order(facts: &Facts) -> Vec<Objection> {
-    let (ran, evidence) = &facts.ran;
-    match ran {
-        LaterRan::Yes => {
-            let message = format!("later messages of its stream ran already: {evidence}");
-            vec![Objection::unless("--allow-out-of-order", "out-of-order", message)]
-        }
-        LaterRan::Unknown => {
-            let message = format!("later messages of its stream may have run already: {evidence}");
-            vec![Objection::ask("--allow-out-of-order", "order-unknown", message)]
-        }
-        LaterRan::No | LaterRan::Unordered => Vec::new(),
+/// Objects if the message can only go behind later messages that are still waiting.
+pub fn overtaken(place: Place) -> Option<Objection> {
+    let message = format!("later messages are waiting, and it would go {}", place.phrase());
+    match place {
+        Place::Tail(_, Tail::NoGap) => Some(Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)),
+        _ => None,
     }
 }
 
@@ -340,6 +338,12 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         sentences.push(format!("it goes {}", facts.place.phrase()));
     }
     sentences.extend(former_delay(details, rules));
+    if facts.table == Some(WorkTable::Outbox) && facts.choice.chosen.letter.source_id.get_version_num() != 7 {
+        let edit = command!("dlq edit {}", facts.choice.chosen.letter.dead_letter_id);
+        sentences.push(format!(
+            "the service publishes only UUIDv7 message ids; {edit} sends a copy with a new id"
+        ));
+    }
     match facts.table {
         Some(WorkTable::Outbox) => sentences.push(MAY_BE_DROPPED.to_owned()),
         Some(WorkTable::Inbox) if rules.follows_message && !facts.handed_over => {

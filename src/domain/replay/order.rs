@@ -38,6 +38,8 @@ pub struct LaterMessages {
     pub version: Option<i32>,
     /// The event store has a later version that neither waits nor is dead.
     pub version_gone: bool,
+    /// A message that waited behind this one when it was promoted neither waits nor is dead.
+    pub follower_ran: bool,
     pub cursor: Cursor,
 }
 
@@ -65,6 +67,9 @@ pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterR
         },
         (WorkTable::Outbox, Some(_)) if later.version_gone => {
             (LaterRan::Yes, "the event store has a later version that no longer waits")
+        }
+        (WorkTable::Outbox, _) if later.follower_ran => {
+            (LaterRan::Yes, "a message that waited behind it when it was promoted has left the outbox")
         }
         (WorkTable::Outbox, _) if later.held => {
             (LaterRan::Unknown, "an instance that is not known to live holds a later row, which may have run")

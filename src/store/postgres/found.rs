@@ -32,6 +32,8 @@ pub struct Capabilities {
     pub repairs: bool,
     /// Our schema has `pruned`, which records the row images that each prune removed.
     pub operator_retention: bool,
+    /// Our schema has `erase_items`, which deletes the saved rows of purged streams.
+    pub operator_erasure: bool,
     /// This role may read the operation records.
     pub operations_readable: bool,
     /// The service's tables that this role may read, and the functions that it may call.

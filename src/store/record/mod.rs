@@ -7,6 +7,7 @@ pub(super) mod audited;
 pub mod bulk;
 pub mod checks;
 pub mod closed_sagas;
+pub mod erasure;
 pub mod findings;
 pub mod images;
 mod looks;

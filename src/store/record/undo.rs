@@ -37,6 +37,8 @@ pub struct DoneItem {
     pub has_left: bool,
     /// The schedule that the row was given.
     pub scheduled_after: Option<Instant>,
+    /// The recorded changes to other tables.
+    pub side_effects: Option<Value>,
     /// The work row as it was before; `None` where the item is about a dead letter.
     pub row: Option<WorkRow>,
 }
@@ -59,6 +61,7 @@ impl FromRow<'_, PgRow> for DoneItem {
             has_image: row.try_get("has_image")?,
             has_left: row.try_get("has_left")?,
             scheduled_after: row.try_get("scheduled_after")?,
+            side_effects: row.try_get("side_effects")?,
             row: if is_row { Some(WorkRow::from_row(row)?) } else { None },
         })
     }

@@ -96,6 +96,12 @@ impl Capabilities {
         self.table("wh_dead_letters_source_lookup_idx")
     }
 
+    /// Whether a projection item is late by its event's version rather than its id (facts §1.5). That change left no
+    /// sign in the catalog, but positions came with the next migration.
+    pub fn orders_by_version(&self) -> bool {
+        self.column("wh_outbox", "emission_position")
+    }
+
     /// Whether dead letters exist at all (facts §0: era A has none).
     pub fn dead_letters(&self) -> bool {
         self.table("wh_dead_letters")
@@ -191,6 +197,11 @@ impl Capabilities {
             return Ok(());
         }
         Err(older_schema())
+    }
+
+    pub fn require_erasure(&self) -> Result<()> {
+        self.require_operator_schema()?;
+        if self.operator_erasure { Ok(()) } else { Err(older_schema()) }
     }
 
     pub fn require_operator_schema(&self) -> Result<()> {

@@ -162,6 +162,8 @@ fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
         Some(relation.schema.as_str()) == chosen
             || (dead_letters_in_public && relation.schema == "public" && relation.relation == DEAD_LETTERS)
     };
+    let is_ours =
+        |name: &str| relations.iter().any(|one| one.schema == OPERATOR_SCHEMA && one.relation == name);
     Capabilities {
         unknown: relations.iter().filter(home).flat_map(Relation::unknown).collect(),
         estimated_rows: relations.iter().filter(home).map(|one| (one.relation.clone(), one.rows)).collect(),
@@ -173,21 +175,12 @@ fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
         locked_out: relations
             .iter()
             .any(|relation| Some(relation.schema.as_str()) == chosen && !relation.usable),
-        operator_schema: relations
-            .iter()
-            .any(|relation| (relation.schema.as_str(), relation.relation.as_str()) == OPERATOR_SCHEMA),
-        approvals: relations
-            .iter()
-            .any(|relation| (relation.schema.as_str(), relation.relation.as_str()) == APPROVALS),
-        findings: relations
-            .iter()
-            .any(|relation| (relation.schema.as_str(), relation.relation.as_str()) == FINDINGS),
-        repairs: relations
-            .iter()
-            .any(|relation| (relation.schema.as_str(), relation.relation.as_str()) == REPAIRS),
-        operator_retention: relations
-            .iter()
-            .any(|relation| (relation.schema.as_str(), relation.relation.as_str()) == PRUNED),
+        operator_schema: is_ours("operations"),
+        approvals: is_ours("approvals"),
+        findings: is_ours("findings"),
+        repairs: is_ours("repairs"),
+        operator_retention: is_ours("pruned"),
+        operator_erasure: is_ours("erase_items()"),
         granted: relations
             .iter()
             .filter(|relation| {
@@ -197,7 +190,7 @@ fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
             .collect(),
         operations_readable: ["operations", "items"].iter().all(|name| {
             relations.iter().any(|relation| {
-                relation.schema == OPERATOR_SCHEMA.0
+                relation.schema == OPERATOR_SCHEMA
                     && relation.relation == *name
                     && relation.usable
                     && relation.readable
@@ -207,11 +200,7 @@ fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
 }
 
 const DEAD_LETTERS: &str = "wh_dead_letters";
-const OPERATOR_SCHEMA: (&str, &str) = ("whizbang_operator", "operations");
-const APPROVALS: (&str, &str) = ("whizbang_operator", "approvals");
-const FINDINGS: (&str, &str) = ("whizbang_operator", "findings");
-const REPAIRS: (&str, &str) = ("whizbang_operator", "repairs");
-const PRUNED: (&str, &str) = ("whizbang_operator", "pruned");
+const OPERATOR_SCHEMA: &str = "whizbang_operator";
 
 /// A table or view in a possible service schema. Columns are listed only if we adapt to them.
 struct Relation {

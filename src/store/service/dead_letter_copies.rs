@@ -198,6 +198,10 @@ pub struct Arrival {
     pub stream_id: Option<Uuid>,
     /// Neither recovered nor given up.
     pub open: bool,
+    /// The service would recover it by itself.
+    pub due: bool,
+    pub recovered: bool,
+    pub collective_event: Option<Uuid>,
     /// Whether a dead letter with this id already exists.
     pub there: bool,
     /// Whether the existing one is identical, ignoring columns that operators and recovery change.

@@ -34,6 +34,7 @@ pub mod poison;
 pub mod privileges;
 pub mod replay_facts;
 pub mod replay_owners;
+pub mod rerun;
 pub mod sagas;
 pub mod service_settings;
 pub mod shapes;

@@ -50,19 +50,17 @@ pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uu
     let owned: Vec<Uuid> = owned.into_iter().collect();
     let doing = "notify the owners of the streams";
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    // With partition ownership, a stream only records who claimed it last (facts §1.6).
-    let streams_have_owners = !tx.capabilities().table("wh_partition_ownership");
-    let owners = match owned.is_empty() || !streams_have_owners {
-        true => Inline::new(""),
-        false => Inline::new(sql!("service/notify/owners.sql")).name(table.name()).ids(&owned),
-    };
+    let owners = Inline::new(sql!("service/notify/owners.sql")).name(table.name()).ids(&owned);
     let any_unowned = Inline::new(sql!("service/notify/any_unowned.sql")).ids(&owned).ids(&live);
-    let [_, any_unowned] = tx.batch(doing, [owners, any_unowned]).await?;
+    // With a partition map, a stream only records who claimed it last (facts §1.6).
+    let may_have_map = tx.capabilities().table("wh_partition_ownership");
+    let by_map = Inline::new(if may_have_map { sql!("service/notify/by_map.sql") } else { "" });
+    let [_, any_unowned, by_map] = tx.batch(doing, [owners, any_unowned, by_map]).await?;
     if live.is_empty() {
         return Ok(Notified::Nobody);
     }
     let any_unowned =
-        !streams_have_owners || read::<UnownedRow>(doing, &any_unowned)?.iter().any(|answer| answer.here);
+        !by_map.is_empty() || read::<UnownedRow>(doing, &any_unowned)?.iter().any(|answer| answer.here);
     if streams.iter().all(Option::is_some) && !any_unowned {
         return Ok(Notified::Owners);
     }

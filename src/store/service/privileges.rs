@@ -124,6 +124,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     table("import", "wh_dead_letters", &["INSERT"]);
     table("purge", "wh_dead_letters", &["DELETE"]);
     table("restore", "wh_dead_letters", &["INSERT"]);
+    table("erase", "wh_dead_letters", &["DELETE"]);
     for verb in FINDING_VERBS {
         table(verb, "findings", &["INSERT", "UPDATE"]);
         table(verb, "finding_changes", &["INSERT"]);
@@ -133,7 +134,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     table("prune", "items", &["INSERT", "UPDATE"]);
     let changes = WORK_VERBS
         .iter()
-        .chain(&["promote", "replay", "undo", "import", "edit", "acknowledge", "finding resolve"])
+        .chain(&["promote", "replay", "undo", "import", "edit", "erase", "acknowledge", "finding resolve"])
         .chain(&REPAIR_VERBS)
         .chain(&DEAD_LETTER_VERBS);
     for &verb in changes.clone() {
@@ -150,6 +151,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     }
     call("read", &ALIVE);
     call(RING, &["ring_doorbells"]);
+    call("erase", &["erase_items"]);
     call("prune", &["append_audit", "prune_items"]);
     for verb in ["promote", "compensate", "reconcile"] {
         call(verb, &["move_to_dead_letters", "compute_dead_letter_fingerprint"]);

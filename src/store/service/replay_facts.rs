@@ -44,6 +44,7 @@ struct DetailsRow {
     event_created_at: Option<Instant>,
     observation_count: Option<i32>,
     cursor: String,
+    follower_ran: bool,
     saved_is_event: Option<bool>,
     has_hops: bool,
     tried: bool,
@@ -61,7 +62,8 @@ pub async fn details(
         .bind(ids.to_vec())
         .bind(ids.iter().map(|id| image(id).map(|(operation, _)| operation)).collect::<Vec<_>>())
         .bind(ids.iter().map(|id| image(id).map(|(_, ordinal)| ordinal)).collect::<Vec<_>>())
-        .bind(ids.iter().map(|id| found.events.get(id).copied()).collect::<Vec<_>>());
+        .bind(ids.iter().map(|id| found.events.get(id).copied()).collect::<Vec<_>>())
+        .bind(tx.capabilities().orders_by_version());
     let rows = tx.decoded::<DetailsRow>("look at the dead letters", "dead_letter_id", ask).await?;
     let (rows, odd) = Decoded::split(rows);
     let mut details: BTreeMap<Uuid, Details> = rows
@@ -110,6 +112,7 @@ impl DetailsRow {
             saved_is_event: self.saved_is_event,
             has_hops: self.has_hops,
             tried: self.tried,
+            follower_ran: self.follower_ran,
             cursor: match self.cursor.as_str() {
                 "past" => Cursor::Past,
                 "on" => Cursor::On,
@@ -187,6 +190,7 @@ impl Surroundings {
         LaterMessages {
             version: details.event.map(|event| event.version),
             cursor: details.cursor,
+            follower_ran: details.follower_ran,
             ..self.later.get(&dead_letter).copied().unwrap_or_default()
         }
     }
@@ -247,7 +251,11 @@ pub async fn surroundings(
     if !perspective.is_empty() {
         let perspective = ids(&perspective);
         let events: Vec<Option<Uuid>> = perspective.iter().map(|id| found.events.get(id).copied()).collect();
-        let ask = statement(sql!("service/replay/later_items.sql")).bind(perspective).bind(events).bind(live);
+        let ask = statement(sql!("service/replay/later_items.sql"))
+            .bind(perspective)
+            .bind(events)
+            .bind(live)
+            .bind(tx.capabilities().orders_by_version());
         for row in tx.rows::<LaterRow>(doing, ask).await? {
             let later = LaterMessages { leased: row.leased, waits: row.waits, ..LaterMessages::default() };
             known.later.insert(row.dead_letter_id, later);

@@ -25,7 +25,7 @@ macro_rules! with_records {
         }
     };
 }
-pub(super) use with_records;
+pub(in crate::store) use with_records;
 
 /// The requested dead letters and all others of the same messages, with related facts.
 #[derive(Clone, Debug, Default)]

@@ -24,9 +24,35 @@ fn shape(name: &str, statement: &str, schema: &Capabilities) -> Option<String> {
         "events" | "event_rows" => table("wh_event_store"),
         "any_dead_letters" if schema.dead_letters() => table("wh_dead_letters"),
         "any_dead_letters" => query(sql!("service/shapes/no_dead_letters.sql")),
-        _ => return None,
+        _ => {
+            let (_, table, columns) = OPTIONAL.iter().find(|(shape, ..)| *shape == name)?;
+            if schema.reads(table) { (*table).to_owned() } else { format!("(SELECT {columns} WHERE false)") }
+        }
     })
 }
+
+/// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape, its table, and the
+/// columns that statements read.
+const OPTIONAL: [(&str, &str, &str); 6] = [
+    (
+        "purge_markers",
+        "wh_stream_purge_markers",
+        "NULL::uuid AS stream_id, NULL::text AS perspective_name, NULL::timestamptz AS purged_at",
+    ),
+    (
+        "stream_lifecycle",
+        "wh_stream_lifecycle",
+        "NULL::uuid AS stream_id, NULL::text AS state, NULL::timestamptz AS sealed_at",
+    ),
+    (
+        "restore_requests",
+        "wh_archive_restore_requests",
+        "NULL::uuid AS stream_id, NULL::text AS state, NULL::text AS error",
+    ),
+    ("handled_events", "wh_receptor_handled", "NULL::uuid AS event_id"),
+    ("handled_coverage", "wh_receptor_handled_coverage", "NULL::timestamptz AS covers_from"),
+    ("applied_events", "wh_perspective_applied", "NULL::uuid AS event_id, NULL::text AS perspective_name"),
+];
 
 /// The columns that a table may lack, and what is read in their place.
 fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static str)> {
@@ -44,6 +70,9 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
         ],
         "wh_event_store" => vec![
             ("commit_sequence", "NULL::bigint"),
+            ("origin_commit_sequence", "NULL::bigint"),
+            ("supersede_key", "NULL::text"),
+            ("supersede_group", "NULL::text"),
             ("flags", "NULL::int"),
             ("event_data", "NULL::jsonb"),
             ("metadata", "NULL::jsonb"),

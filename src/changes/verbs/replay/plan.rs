@@ -16,7 +16,7 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::recovery_policy::policy;
 use crate::domain::replay::choice::{Choice, choose, replay_table, unrecovered};
 use crate::domain::replay::facts::{Details, Facts, Habits};
-use crate::domain::replay::objections::{Rules, objections, warnings};
+use crate::domain::replay::objections::{Rules, objections, overtaken, warnings};
 use crate::domain::replay::order::{LaterRan, ran};
 use crate::domain::replay::placement::{FormerPlace, Place, Unplaced, place};
 use crate::domain::replay::restore::{Restoration, restoration};
@@ -31,7 +31,7 @@ use crate::store::ReadTx;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::dead_letters::UnreadableLetter;
 use crate::store::service::replay_facts::{self, Surroundings};
-use crate::store::service::{campaigns, instances, replay_owners, service_settings};
+use crate::store::service::{campaigns, instances, replay_owners, rerun, service_settings};
 
 #[derive(Clone, Debug)]
 pub struct Item {
@@ -104,6 +104,7 @@ pub async fn plan(
     let (details, odd) = replay_facts::details(tx, &found, &chosen).await?;
     let surroundings = replay_facts::surroundings(tx, &found, &chosen).await?;
     let deaths = replay_facts::deaths(tx, &found, &chosen).await?;
+    let evidence = rerun::of_dead_letters(tx, chosen.clone()).await?;
     let is_event_unknown =
         |known: &Details| known.before.is_none() && known.saved_is_event.is_none() && known.event.is_none();
     let types: BTreeSet<String> = letters()
@@ -143,6 +144,7 @@ pub async fn plan(
         details,
         surroundings,
         deaths,
+        evidence,
         habits: habits.borrow().clone(),
     };
     let mut first: BTreeMap<(Option<WorkTable>, Uuid), Uuid> = BTreeMap::new();
@@ -247,6 +249,7 @@ struct Planner<'a> {
     details: BTreeMap<Uuid, Details>,
     surroundings: Surroundings,
     deaths: BTreeMap<Uuid, usize>,
+    evidence: rerun::EvidenceById,
     habits: BTreeMap<String, Habits>,
 }
 
@@ -282,6 +285,7 @@ impl Planner<'_> {
             deaths: self.deaths.get(&id).copied().unwrap_or_default(),
             twice,
             details,
+            evidence: self.evidence.get(&id).cloned().unwrap_or_default(),
             choice,
         };
         let has_priority = table.is_some_and(|table| self.capabilities.column(table.wh_name(), "priority"));
@@ -345,10 +349,17 @@ impl Planner<'_> {
         }
         for item in planned {
             if let Some(known) = &item.facts {
+                let letter = known.facts.choice.chosen.letter.dead_letter_id;
+                if self.surroundings.later.get(&letter).is_some_and(|later| later.waits) {
+                    item.objections.extend(overtaken(known.facts.place));
+                }
                 if item.objections.iter().all(|objection| objection.flag.is_some()) {
                     item.warnings = warnings(&known.facts, &known.restoration, self.rules);
                     // Warn that a message may run twice even if `--again` allows it.
-                    let ran = item.objections.iter().filter(|found| found.code == "ran-since" && again);
+                    let ran = item
+                        .objections
+                        .iter()
+                        .filter(|found| again && matches!(found.code, "ran-since" | "already-handled"));
                     item.warnings.extend(ran.map(|found| found.message.clone()));
                 }
                 item.effect = known.effect();

@@ -177,10 +177,11 @@ impl Verb for Replaying {
 
     async fn apply(&self, tx: &mut AuditedTx<'_>, items: &[(i32, &Planned<Item>)]) -> Result<Vec<Outcome>> {
         let mut notified: BTreeMap<(WorkTable, Uuid), Notified> = BTreeMap::new();
-        let mut side_effects = SideEffects::default();
+        let mut related = RelatedRows::default();
         let by_service = tx.capabilities().recovery().follows_message;
-        if by_service {
-            // The service's recovery changes the dead letters, so record them first.
+        // Recording each item in one statement is faster, but leaves no way to add the side effects of unknown triggers.
+        let records_at_once = !by_service && tx.capabilities().unknown.is_empty();
+        if !records_at_once {
             disposition::record_before(tx, items).await?;
         }
         for table in WorkTable::ALL {
@@ -196,7 +197,7 @@ impl Verb for Replaying {
             if !handed_over.is_empty() {
                 let letters: Vec<Uuid> = handed_over.iter().map(|item| letter(item)).collect();
                 recovery::hand_over(tx, &letters).await?;
-                self.follow_up(tx, table, &handed_over, &mut side_effects).await?;
+                self.follow_up(tx, table, &handed_over, &mut related).await?;
                 let everyone = Notified::Everyone(notify::everyone(tx, notify::DEAD_LETTER).await?);
                 notified.extend(handed_over.iter().map(|item| ((table, message(item)), everyone)));
             }
@@ -213,7 +214,7 @@ impl Verb for Replaying {
             let members: Vec<&Item> =
                 members.into_iter().filter(|item| went_in.contains(&message(item))).collect();
             if !members.is_empty() {
-                let owners = self.follow_up(tx, table, &members, &mut side_effects).await?;
+                let owners = self.follow_up(tx, table, &members, &mut related).await?;
                 notified.extend(went_in.into_iter().map(|id| ((table, id), owners)));
             }
         }
@@ -239,7 +240,7 @@ impl Verb for Replaying {
                 let status = if handed_over { RecoveryStatus::PENDING } else { RecoveryStatus::RECOVERING };
                 outcomes[index].code = handed_over.then(|| HANDED_OVER.to_owned());
                 let after = &mut outcomes[index].after;
-                *after = side_effects.after(known);
+                *after = related.after(known);
                 after["status"] = json!(status.to_string());
                 after["left"] = json!(left.remove(&letter(known)));
             }
@@ -247,16 +248,18 @@ impl Verb for Replaying {
         }
         for portion in replayed.chunks(PORTION) {
             for &(_, known, index) in portion {
-                outcomes[index].after = side_effects.after(known);
+                outcomes[index].after = related.after(known);
             }
             let of = |&(ordinal, known, index): &(i32, &Item, usize)| {
                 (ordinal, known.facts.choice.chosen.letter.dead_letter_id, &outcomes[index])
             };
             let done: Vec<(i32, Uuid, &Outcome)> = portion.iter().map(of).collect();
-            operations::record_done(tx, &done).await?;
+            if records_at_once {
+                operations::record_done(tx, &done).await?;
+            }
             let letters: Vec<Uuid> = done.iter().map(|(_, letter, _)| *letter).collect();
             replay::settle(tx, &letters).await?;
-            if tx.chunk().is_some() {
+            if records_at_once && tx.chunk().is_some() {
                 // A bulk run never shows these values, and they are already recorded.
                 portion.iter().for_each(|&(.., index)| outcomes[index].after = Value::Null);
             }
@@ -267,14 +270,14 @@ impl Verb for Replaying {
 
 /// The earlier state of everything that a replay changes besides the rows and their dead letters.
 #[derive(Default)]
-struct SideEffects {
+struct RelatedRows {
     /// Dead letters that were given up.
     superseded: BTreeMap<Uuid, Value>,
     /// Observation counts, by message.
     observed: BTreeMap<Uuid, Observed>,
 }
 
-impl SideEffects {
+impl RelatedRows {
     fn after(&self, item: &Item) -> Value {
         let mut after = item.after(&self.superseded);
         if let Some(observed) = self.observed.get(&item.facts.choice.chosen.letter.source_id) {
@@ -301,15 +304,13 @@ impl Replaying {
         tx: &mut AuditedTx<'_>,
         table: WorkTable,
         members: &[&Item],
-        side_effects: &mut SideEffects,
+        related: &mut RelatedRows,
     ) -> Result<Notified> {
         // If the service's own function puts the messages back, it also updates their observation counts.
         let counts = !tx.capabilities().recovery().follows_message || self.options.reset_observations;
         if table == WorkTable::Inbox && counts {
             let messages: Vec<Uuid> = members.iter().map(|item| message(item)).collect();
-            side_effects
-                .observed
-                .extend(replay::observe(tx, &messages, self.options.reset_observations).await?);
+            related.observed.extend(replay::observe(tx, &messages, self.options.reset_observations).await?);
         }
         let (mut given_up, mut replayed) = (Vec::new(), Vec::new());
         for choice in members.iter().map(|item| &item.facts.choice) {
@@ -318,7 +319,7 @@ impl Replaying {
                 replayed.push(choice.chosen.letter.dead_letter_id);
             }
         }
-        side_effects.superseded.extend(replay::supersede(tx, &given_up, &replayed).await?);
+        related.superseded.extend(replay::supersede(tx, &given_up, &replayed).await?);
         let streams: Vec<Option<Uuid>> = members.iter().map(|item| item.facts.stream_id).collect();
         notify::work(tx, table, &streams).await
     }

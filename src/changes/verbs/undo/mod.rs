@@ -10,6 +10,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 pub use self::verb::Undoing;
+use super::rerun::RerunGuard;
 use crate::changes::Verb;
 use crate::changes::work::cap;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
@@ -64,6 +65,7 @@ pub fn undoing(parameters: &Value) -> Result<impl Verb + use<>> {
         method: UndoMethod::of(action).ok_or_else(unknown)?,
         reset_attempts: was_given(parameters, cap::RESET),
         max_attempts: cap.unwrap_or(DEFAULT_MAX_ATTEMPTS),
+        rerun: RerunGuard::recorded(parameters),
     }))
 }
 
@@ -74,6 +76,9 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
             "what it deleted has a way back of its own",
             format!("{} brings it back from the record", command!("dlq restore {id}")),
         ),
+        Action::Erase => {
+            ("it kept no copy", format!("{} shows what was erased", command!("audit show {id}")))
+        }
         Action::Restore => (
             "it brought back what is finished, which a purge deletes",
             format!("delete it again with {}", command!("dlq purge --older-than ..")),
@@ -163,6 +168,7 @@ impl UndoMethod {
             | Action::ReleaseCohort => Some(Self::Letter),
             Action::Import => Some(Self::Remove),
             Action::Purge
+            | Action::Erase
             | Action::Restore
             | Action::Resolve
             | Action::Compensate
@@ -201,4 +207,5 @@ pub struct Options {
     pub method: UndoMethod,
     pub reset_attempts: bool,
     pub max_attempts: i32,
+    pub rerun: RerunGuard,
 }

@@ -1,16 +1,15 @@
 //! Plans an undo: the effect on each item, and the objections to it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use uuid::Uuid;
 
 use super::{Options, UndoMethod};
-use crate::changes::verbs::replay::later_ran;
-use crate::changes::verbs::{disposition, handover};
-use crate::changes::work;
+use crate::changes::verbs::{disposition, handover, rerun};
 use crate::changes::work::{cap, retention};
+use crate::changes::{side_effects, work};
 use crate::domain::change::{Action, Objection, Planned, Target};
-use crate::domain::replay::order::LaterRan;
+use crate::domain::rerun::Route;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
@@ -18,6 +17,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::record::retention as retained;
 use crate::store::record::undo::{self, DoneItem};
+use crate::store::service::rerun::EvidenceById;
 use crate::store::service::service_settings;
 use crate::store::service::writes::compared::{self, ByOrdinal, RowDifference};
 
@@ -86,6 +86,11 @@ pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
         if let Some((row, table)) =
             item.facts.as_ref().and_then(|item| Some((item.done.row.clone()?, item.table)))
         {
+            if row.parked() {
+                item.warnings.extend(
+                    cap::fate_while_parked(&row, tx.capabilities()).filter(|_| !options.reset_attempts),
+                );
+            }
             if options.method == UndoMethod::PutBack {
                 // Renew the time of an old row, as a replay does, or the service would delete it at once (facts §6.11).
                 let old = table == WorkTable::Inbox && row.created_at < young;
@@ -99,37 +104,36 @@ pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
             }
         }
     }
-    object_to_second_run(tx, &mut planned, options).await?;
-    if options.method == UndoMethod::PutBack {
-        warn_of_order(tx, &mut planned).await?;
-    }
+    check_rerun(tx, &mut planned, options).await?;
     if options.method.takes_out() {
         warn_of_what_stays(tx, &mut planned, options.operation).await?;
     }
     Ok(planned)
 }
 
-/// Warns if a message would run after later ones of its stream.
-async fn warn_of_order(tx: &mut ReadTx<'_>, planned: &mut [Planned<Item>]) -> Result<()> {
+/// Checks the messages that the undo would make runnable, and refuses to touch anything of a purged stream.
+async fn check_rerun(tx: &mut ReadTx<'_>, planned: &mut [Planned<Item>], options: Options) -> Result<()> {
+    // A note changes nothing about whether its message runs, and neither does a change to a dead letter that was due.
+    let revives = matches!(options.action, Action::Promote | Action::Hold | Action::GiveUp | Action::Edit);
+    let route = if options.method == UndoMethod::PutBack { Route::InPlace } else { Route::Recovery };
     let letter = |item: &Planned<Item>| {
         let facts = item.facts.as_ref()?;
-        facts.done.dead_letter_id.filter(|_| facts.letter_here && item.objections.is_empty())
+        let runs = revives && (route == Route::InPlace || facts.due);
+        facts.done.dead_letter_id.filter(|_| runs && facts.letter_here && item.objections.is_empty())
     };
-    let letters: Vec<Uuid> = planned.iter().filter_map(letter).collect();
-    if letters.is_empty() {
-        return Ok(());
-    }
-    let ran = later_ran(tx, &letters).await?;
-    for item in planned {
-        match letter(item).and_then(|letter| ran.get(&letter)) {
-            Some((LaterRan::Yes, evidence)) => {
-                item.warnings.push(format!("later messages of its stream ran already: {evidence}"));
-            }
-            Some((LaterRan::Unknown, evidence)) => item
-                .warnings
-                .push(format!("whether later messages of its stream ran already is unknown: {evidence}")),
-            _ => {}
-        }
+    let letters: Vec<Option<Uuid>> = planned.iter().map(letter).collect();
+    let evidence = rerun::check_dead_letters(tx, planned, route, letter).await?;
+    object_to_second_run(tx, planned, &letters, &evidence, options.action).await?;
+
+    let unparked = |item: &Item| {
+        let was_parked = item.done.scheduled_after == Some(Instant::Infinity);
+        let will_run = item.done.row.as_ref().is_some_and(|row| !row.parked());
+        (options.method == UndoMethod::Row && was_parked && will_run)
+            .then_some((item.table, item.done.row_id))
+    };
+    rerun::check_work_rows(tx, planned, unparked).await?;
+    if options.method.takes_out() {
+        rerun::refuse_purged(tx, planned).await?;
     }
     Ok(())
 }
@@ -207,7 +211,7 @@ impl Drift {
                 stream_id: done.stream_id,
             }),
             objections: objection.into_iter().collect(),
-            warnings: Vec::new(),
+            warnings: done.side_effects.iter().filter_map(side_effects::not_undone).collect(),
             effect: effect(&done, table, letter_here, options),
             facts: Some(Item {
                 due: letter.is_some_and(|letter| letter.due),
@@ -281,7 +285,7 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options
             };
             format!("{schedule}, as before the {action}")
         }
-        UndoMethod::PutBack => format!("back in the {table} as it was, its dead letter removed"),
+        UndoMethod::PutBack => format!("back in the {table}, its dead letter removed"),
         UndoMethod::TakeOut if done.handed_over => {
             "withdrawn from the service, its dead letter as before".to_owned()
         }
@@ -333,35 +337,30 @@ fn warn_of_fate(
 }
 
 /// Objects if the undo would make a message run twice, because it can run from another dead letter or has come back
-/// since.
+/// since. `letters` has the dead letter of each item that would run.
 async fn object_to_second_run(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<Item>],
-    options: Options,
+    letters: &[Option<Uuid>],
+    evidence: &EvidenceById,
+    action: Action,
 ) -> Result<()> {
-    let relevant_codes: BTreeSet<&str> = match options.action {
-        Action::Promote => ["ran-since"].into(),
-        Action::Hold | Action::GiveUp | Action::Edit => {
-            ["already-back", "other-incarnation", "ran-since", "at-most-once"].into()
-        }
-        _ => return Ok(()),
+    let relevant_codes: &[&str] = match action {
+        Action::Promote => &["ran-since"],
+        _ => &["already-back", "other-incarnation", "ran-since", "at-most-once"],
     };
-    let concerned = |item: &Planned<Item>| {
-        let facts = item.facts.as_ref()?;
-        let runs = options.method == UndoMethod::PutBack || facts.due;
-        facts.done.dead_letter_id.filter(|_| runs && facts.letter_here && item.objections.is_empty())
-    };
-    let letters: Vec<Uuid> = planned.iter().filter_map(concerned).collect();
-    if letters.is_empty() {
+    let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
+    if ids.is_empty() {
         return Ok(());
     }
-    let mut found = disposition::find(tx, &letters, false).await?;
-    handover::object(tx, &mut found).await?;
+    let mut found = disposition::find(tx, &ids, false).await?;
+    handover::object(tx, &mut found, evidence).await?;
     let mut objections: BTreeMap<Uuid, Vec<Objection>> =
         found.into_iter().map(|item| (item.named, item.objections)).collect();
-    for item in planned {
-        let found = concerned(item).and_then(|letter| objections.remove(&letter)).unwrap_or_default();
-        item.objections.extend(found.into_iter().filter(|objection| relevant_codes.contains(objection.code)));
+    for (item, letter) in planned.iter_mut().zip(letters) {
+        let found = letter.and_then(|letter| objections.remove(&letter)).unwrap_or_default();
+        item.objections
+            .extend(found.into_iter().filter(|objection| relevant_codes.contains(&objection.code)));
     }
     Ok(())
 }

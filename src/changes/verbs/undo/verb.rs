@@ -150,7 +150,8 @@ impl Verb for Undoing {
     }
 
     fn given(&self) -> Vec<&'static str> {
-        if self.options.reset_attempts { vec![cap::RESET] } else { Vec::new() }
+        let reset = self.options.reset_attempts.then_some(cap::RESET);
+        reset.into_iter().chain(self.options.rerun.given()).collect()
     }
 
     fn parameters(&self) -> Value {

@@ -4,6 +4,9 @@
 -- $1 lines
 SELECT r.dead_letter_id, r.source_table, r.source_id, r.stream_id,
        r.recovered_at IS NULL AND r.recovery_status NOT IN (3, 4) AND r.operator_disposition <> 3 AS open,
+       r.recovered_at IS NULL AND r.recovery_status IN (0, 1) AND r.operator_disposition NOT IN (2, 3) AS due,
+       r.recovered_at IS NOT NULL AS recovered,
+       CASE WHEN r.perspective_name = '__collective__' THEN (r.envelope ->> 'event_id')::uuid END AS collective_event,
        d.dead_letter_id IS NOT NULL AS there,
        coalesce(to_jsonb(d) - k.changing = to_jsonb(r) - k.changing, false) AS same
 FROM unnest($1::text[]) WITH ORDINALITY AS l (line, ordinal)

@@ -4,6 +4,7 @@
 -- falls back to the null in "absent" where an era lacks it. OFFSET keeps the planner from choosing joins that scan whole
 -- tables for a few thousand rows.
 -- $1 dead letters  $2 the operation of each before-image  $3 its ordinal  $4 the event of each projection item
+-- $5 events are ordered by version rather than by id
 SELECT
     d.dead_letter_id,
     CASE
@@ -62,9 +63,28 @@ SELECT
     CASE
         WHEN cursor.stream_id IS NULL THEN 'missing'
         WHEN cursor.last_event_id = asked.event_id THEN 'on'
-        WHEN cursor.last_event_id > asked.event_id THEN 'past'
+        WHEN coalesce(
+            (SELECT e.version > event.version FROM event_rows AS e WHERE $5 AND e.event_id = cursor.last_event_id),
+            cursor.last_event_id > asked.event_id
+        ) THEN 'past'
         ELSE 'before'
-    END AS cursor
+    END AS cursor,
+    (
+        SELECT true FROM jsonb_array_elements_text(image.followers) AS follower (id)
+        WHERE coalesce(
+            (
+                SELECT true FROM outbox_rows AS w
+                WHERE w.message_id = follower.id::uuid AND w.processed_at IS NULL AND w.published_at IS NULL
+            ),
+            (
+                SELECT true FROM wh_dead_letters AS dead
+                WHERE dead.stream_id = d.stream_id AND dead.source_table = 'wh_outbox' AND dead.source_id = follower.id::uuid
+                  AND dead.recovered_at IS NULL
+                LIMIT 1
+            )
+        ) IS NULL
+        LIMIT 1
+    ) IS NOT NULL AS follower_ran
 FROM unnest($1::uuid[], $2::uuid[], $3::int[], $4::uuid[]) AS asked (dead_letter_id, operation_id, ordinal, event_id)
 CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = asked.dead_letter_id OFFSET 0) AS d
 CROSS JOIN LATERAL (
@@ -72,7 +92,7 @@ CROSS JOIN LATERAL (
            jsonb_typeof(d.envelope -> 'event_data') AS kind
 ) AS body
 LEFT JOIN LATERAL (
-    SELECT i.before
+    SELECT i.before, i.after -> 'followers' AS followers
     FROM items AS i
     WHERE i.operation_id = asked.operation_id AND i.ordinal = asked.ordinal
     OFFSET 0

@@ -1,6 +1,6 @@
 -- needs: wh_perspective_events, wh_dead_letters
 -- For each dead projection item, checks whether a later item is waiting or being processed by a live instance.
--- $1 dead letters  $2 their events  $3 instances that are alive
+-- $1 dead letters  $2 their events  $3 instances that are alive  $4 events are ordered by version rather than by id
 SELECT
     d.dead_letter_id,
     coalesce(bool_or(w.instance_id = ANY ($3) AND coalesce(w.lease_expiry, 'infinity') >= now()), false) AS leased,
@@ -11,7 +11,13 @@ LEFT JOIN LATERAL (
     SELECT * FROM perspective_rows AS w
     WHERE w.stream_id = d.stream_id
       AND w.perspective_name = coalesce(d.perspective_name, d.envelope ->> 'perspective_name')
-      AND w.event_id > asked.event_id
+      AND coalesce(
+          (
+              SELECT later.version > own.version FROM event_rows AS later JOIN event_rows AS own ON own.event_id = asked.event_id
+              WHERE $4 AND later.event_id = w.event_id
+          ),
+          w.event_id > asked.event_id
+      )
       AND w.processed_at IS NULL
     OFFSET 0
 ) AS w ON true

@@ -45,5 +45,6 @@ SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
        NULL, NULL, NULL
 FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
-    wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows
+    wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
+    erase_items
 }'::name[]);

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::dispositions::{self, Entry};
+use super::progress::Progress;
 use super::rows::{Columns, Images};
 use super::{compared, linked};
 use crate::domain::status::RecoveryStatus;
@@ -14,24 +15,33 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letter_copies::Arrival;
 
-/// Inserts exported dead letters, and returns the state of each new one for a later undo.
+/// Inserts exported dead letters, and returns what a later undo needs to know about each new one.
 ///
 /// With `hold`, unsettled ones are inserted as held, with `entry` in their notes. A dead letter is skipped if it
 /// exists, or if the broker already delivered its message. Fails (1) if a stored row differs from the export.
 pub async fn import(
     tx: &mut AuditedTx<'_>,
     lines: &[String],
-    messages: &[Uuid],
+    arrivals: &[&Arrival],
     hold: bool,
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, Value>> {
-    let others = linked::look(tx, messages).await?;
+    let messages: Vec<Uuid> = arrivals.iter().map(|one| one.source_id).collect();
+    let others = linked::look(tx, &messages).await?;
+    let mut before = Progress::default();
+    before.read(tx, arrivals.iter().filter_map(|one| one.collective_event)).await?;
+    // The insert marks an event as abandoned even if its dead letter is recovered, and nothing would clear that mark.
+    let mut unmarked = Progress::default();
+    unmarked
+        .read(tx, arrivals.iter().filter(|one| one.recovered).filter_map(|one| one.collective_event))
+        .await?;
     let imported = Images::of(sql!("service/writes/dead_letters/imported.sql"), |import| {
         import.bind(lines.to_vec()).bind(hold).bind(entry.actor.to_owned()).bind(entry.text.to_owned())
     });
     let doing = "put the dead letters into the table";
     let inserted = imported.insert(tx, doing, "wh_dead_letters", &Columns::Known).await?;
     linked::restore(tx, others).await?;
+    unmarked.write(tx).await?;
     let inserted = dispositions::left(tx, &inserted).await?;
     let inserted: BTreeMap<Uuid, Value> = inserted.into_iter().map(|(id, left)| (id, left.state)).collect();
     let look = statement(sql!("service/dead_letters/import_look.sql")).bind(lines.to_vec());
@@ -40,10 +50,17 @@ pub async fn import(
     let other = there.iter().find(|one| {
         inserted.get(&one.dead_letter_id).is_some_and(|state| !one.same || hold && one.open && !held(state))
     });
-    match other {
-        Some(one) => {
-            Err(compared::deviation(&format!("dead letter {} is not as it was exported", one.dead_letter_id)))
-        }
-        None => Ok(inserted),
+    if let Some(one) = other {
+        return Err(compared::deviation(&format!(
+            "dead letter {} is not as it was exported",
+            one.dead_letter_id
+        )));
     }
+    let after = |one: &Arrival| {
+        let mut after =
+            json!({"dead_letter_id": one.dead_letter_id, "left": inserted.get(&one.dead_letter_id)?});
+        before.record(one.collective_event, &mut after);
+        Some((one.dead_letter_id, after))
+    };
+    Ok(there.iter().filter_map(after).collect())
 }

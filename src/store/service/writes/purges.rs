@@ -2,10 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::json;
+use serde_json::{Value, json};
 use sqlx::FromRow;
+use sqlx::types::Json;
 use uuid::Uuid;
 
+use super::progress::Progress;
 use super::rows::{self, Columns, Images};
 use super::{compared, linked};
 use crate::error::Result;
@@ -30,6 +32,11 @@ pub struct Purged {
     pub there: bool,
     /// Fields of the row that the table has no columns for.
     pub fields: Vec<String>,
+    /// The recorded changes to other tables.
+    pub side_effects: Option<Value>,
+    collective_event: Option<Uuid>,
+    /// The progress of that event before the purge, unless an older version made the record.
+    progress: Option<Json<Vec<Value>>>,
 }
 
 /// Deletes the recovered or given-up dead letters among `ids`, except those whose envelope or metadata is JSON null.
@@ -38,6 +45,12 @@ pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
     let look = statement(sql!("service/writes/dead_letters/purgeable.sql")).bind(ids.to_vec());
     let finished: Vec<Uuid> = tx.ids("look which dead letters are finished", look).await?;
     rows::remove(tx, "delete the dead letters", "wh_dead_letters", finished).await
+}
+
+/// Deletes all dead letters of these streams without saving them. Returns their number by stream.
+pub async fn erase(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
+    let erase = statement(sql!("service/writes/dead_letters/erase.sql")).bind(streams.to_vec());
+    Ok(tx.rows::<(Uuid, i64)>("delete the dead letters", erase).await?.into_iter().collect())
 }
 
 /// Looks up these dead letters in the record of the operation `purge`.
@@ -58,14 +71,32 @@ pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BT
 pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = purged.iter().map(|purged| purged.message_id).collect();
     let others = linked::look(tx, &messages).await?;
+    let progress = progress_to_restore(tx, purged).await?;
     let ordinals: Vec<i32> = purged.iter().map(|purged| purged.ordinal).collect();
     let columns = Columns::Recorded(columns::of_images(tx, purge, &ordinals).await?);
     let restored = Images::recorded(purge, ordinals.iter().map(|&ordinal| (ordinal, json!({}))))
         .insert(tx, "restore the dead letters", "wh_dead_letters", &columns)
         .await?;
     linked::restore(tx, others).await?;
+    progress.write(tx).await?;
     let came = purged.iter().filter(|purged| restored.contains(&purged.dead_letter_id));
     let as_it_was = came.map(|purged| (purged.ordinal, json!({}))).collect();
     compared::check_dead_letters(tx, purge, as_it_was).await?;
     Ok(restored)
+}
+
+/// The progress that the collective events should have after the restore.
+///
+/// The insert marks it as abandoned, even for a recovered dead letter. For one that was given up, the marks stay if the
+/// purge saved nothing better.
+async fn progress_to_restore(tx: &mut ReadTx<'_>, purged: &[&Purged]) -> Result<Progress> {
+    let known = purged.iter().filter(|one| one.recovered || one.progress.is_some());
+    let mut progress = Progress::default();
+    progress.read(tx, known.filter_map(|one| one.collective_event)).await?;
+    for one in purged {
+        if let Some((event, saved)) = one.collective_event.zip(one.progress.as_ref()) {
+            progress.add_deleted(event, saved);
+        }
+    }
+    Ok(progress)
 }

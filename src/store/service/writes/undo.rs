@@ -8,6 +8,7 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::compared::{self, AssignedValues};
+use super::progress::{self, Progress};
 use super::rows::{self, Columns, Images};
 use super::schedules::{self, SCHEDULE, reset};
 use super::{linked, replay};
@@ -55,6 +56,8 @@ struct TouchedRows {
     stateless: bool,
     /// The dead letters that were given up with it.
     superseded: Vec<Uuid>,
+    /// The progress of its collective event before the change.
+    progress: Option<Json<Vec<Value>>>,
 }
 
 async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Result<Vec<TouchedRows>> {
@@ -142,10 +145,9 @@ pub async fn put_back(
     let inserted = Images::recorded(operation, items.iter().map(|&(ordinal, _, at)| (ordinal, given(at))))
         .insert(tx, "put the messages back", table.wh_name(), &columns)
         .await?;
-    let letters = touched(tx, operation, &of_items).await?;
-    let letters = letters.iter().filter(|item| inserted.contains(&item.message_id));
-    let letters: Vec<Uuid> = letters.filter_map(|item| item.dead_letter_id).collect();
-    let removed = rows::remove(tx, "remove the dead letters", "wh_dead_letters", letters).await?;
+    let mut letters = touched(tx, operation, &of_items).await?;
+    letters.retain(|item| inserted.contains(&item.message_id));
+    let removed = remove_letters(tx, &letters, table == WorkTable::Perspective).await?;
     if removed.len() != inserted.len() {
         return Err(Error::bug("a message went in whose dead letter could not be removed"));
     }
@@ -157,7 +159,35 @@ pub async fn put_back(
     let items =
         items.map(|&(ordinal, message_id, at)| AssignedValues { ordinal, message_id, columns: given(at) });
     compared::check_rows(tx, table, operation, items.collect()).await?;
+    if table == WorkTable::Perspective && tx.capabilities().recovery().follows_message {
+        let flag = statement(sql!("service/writes/undo/flag_rewinds.sql"))
+            .bind(inserted.iter().copied().collect::<Vec<_>>())
+            .bind(tx.capabilities().orders_by_version());
+        tx.execute("flag the projections that have to rewind", flag).await?;
+    }
     Ok(inserted)
+}
+
+/// Deletes the dead letters that these items inserted, and keeps the progress of their collective events.
+async fn remove_letters(
+    tx: &mut AuditedTx<'_>,
+    items: &[TouchedRows],
+    may_be_collective: bool,
+) -> Result<BTreeSet<Uuid>> {
+    let letters: Vec<Uuid> = items.iter().filter_map(|item| item.dead_letter_id).collect();
+    let mut progress = Progress::default();
+    if may_be_collective {
+        let events = progress::events_of_letters(tx, letters.clone()).await?;
+        progress.read(tx, events.values().copied()).await?;
+        for item in items {
+            if let Some(event) = item.dead_letter_id.and_then(|letter| events.get(&letter)) {
+                progress.unmark(*event, item.progress.as_ref().map(|saved| saved.as_slice()));
+            }
+        }
+    }
+    let removed = rows::remove(tx, "remove the dead letters", "wh_dead_letters", letters).await?;
+    progress.write(tx).await?;
+    Ok(removed)
 }
 
 /// Deletes the rows that a replay (or an edit, if `edited`) inserted, and restores their dead letters. Returns the
@@ -284,7 +314,6 @@ pub async fn remove_imported(
     items: &[i32],
 ) -> Result<BTreeSet<i32>> {
     let touched = touched(tx, operation, items).await?;
-    let letters = touched.iter().filter_map(|item| item.dead_letter_id).collect();
-    let removed = rows::remove(tx, "remove the dead letters", "wh_dead_letters", letters).await?;
+    let removed = remove_letters(tx, &touched, true).await?;
     Ok(ordinals_of_letters(&touched, &removed))
 }

@@ -4,6 +4,8 @@
 -- $1 purge  $2 dead letters  $3 service
 SELECT i.ordinal, i.dead_letter_id, i.source_table, i.message_id, i.stream_id, i.before IS NOT NULL AS kept,
        (i.before ->> 'recovered_at') IS NOT NULL AS recovered,
+       CASE WHEN i.before ->> 'perspective_name' = '__collective__' THEN (i.before #>> '{envelope,event_id}')::uuid END AS collective_event,
+       i.after -> 'progress' AS progress, i.after -> 'side_effects' AS side_effects,
        EXISTS (SELECT FROM wh_dead_letters AS d WHERE d.dead_letter_id = i.dead_letter_id) AS there,
        ARRAY(
            SELECT jsonb_object_keys(i.before)

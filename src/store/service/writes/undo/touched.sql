@@ -10,7 +10,8 @@ SELECT i.ordinal, i.message_id, coalesce((i.after ->> 'message_id')::uuid, i.mes
        ARRAY(
            SELECT (image.was ->> 'dead_letter_id')::uuid
            FROM jsonb_array_elements(CASE WHEN jsonb_typeof(i.after -> 'superseded') = 'array' THEN i.after -> 'superseded' END) AS image (was)
-       ) AS superseded
+       ) AS superseded,
+       i.after -> 'progress' AS progress
 FROM unnest($2::int[]) AS item (ordinal)
 CROSS JOIN LATERAL (
     SELECT * FROM whizbang_operator.items AS i WHERE i.operation_id = $1 AND i.ordinal = item.ordinal OFFSET 0

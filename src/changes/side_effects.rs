@@ -1,0 +1,51 @@
+//! Notices when the service's triggers or functions write to tables that we don't save, so that an undo never claims
+//! to restore them.
+
+use serde_json::{Value, json};
+
+use crate::domain::change::{ItemResult, Outcome};
+use crate::error::Result;
+use crate::store::AuditedTx;
+use crate::store::service::writes::table_writes::TableWrites;
+
+/// Runs `write`, and adds its side effects to the outcomes of the changed items. The server counts by transaction, so
+/// every item gets the side effects of the whole batch.
+pub(super) async fn observe(
+    tx: &mut AuditedTx<'_>,
+    write: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<Vec<Outcome>>,
+) -> Result<Vec<Outcome>> {
+    let before = TableWrites::read(tx).await?;
+    let mut outcomes = write(tx).await?;
+    let (recorded, warning) = match TableWrites::read(tx).await?.since(&before) {
+        Some(tables) if tables.is_empty() => return Ok(outcomes),
+        Some(tables) => {
+            let warning =
+                format!("the database also wrote to {}, which whizbang can't undo", tables.join(", "));
+            (json!(tables), warning)
+        }
+        None => (
+            json!(UNKNOWN),
+            "can't tell whether other tables changed, because track_counts is off".to_owned(),
+        ),
+    };
+    for outcome in outcomes.iter_mut().filter(|outcome| outcome.result == ItemResult::Done) {
+        outcome.warnings.push(warning.clone());
+        if let Some(after) = outcome.after.as_object_mut() {
+            after.insert("side_effects".to_owned(), recorded.clone());
+        }
+    }
+    Ok(outcomes)
+}
+
+const UNKNOWN: &str = "unknown";
+
+/// The warning for undoing an item with these recorded side effects.
+pub fn not_undone(recorded: &Value) -> Option<String> {
+    if recorded == UNKNOWN {
+        return Some(
+            "the original change may have written to other tables, which are not restored".to_owned(),
+        );
+    }
+    let tables: Vec<&str> = recorded.as_array()?.iter().filter_map(Value::as_str).collect();
+    Some(format!("the original change also wrote to {}, which is not restored", tables.join(", ")))
+}

@@ -1,0 +1,55 @@
+//! `whizbang stream erase`: deletes the dead letters and saved rows of streams that the service has purged.
+
+use clap::Args;
+use serde_json::json;
+use uuid::Uuid;
+
+use crate::changes::bulk::BulkFlags;
+use crate::changes::verbs::erase::Erasing;
+use crate::changes::{self, Chosen};
+use crate::context::Context;
+use crate::domain::tools::ids::parse_uuid;
+use crate::error::{ExitStatus, Result};
+use crate::flags::reason::ChangeFlags;
+use crate::store::record::bulk::Members;
+use crate::store::record::erasure;
+
+#[derive(Args, Clone, Debug)]
+#[command(
+    after_long_help = "When the library purges a stream, it leaves the stream's dead letters behind, and the audit log still has copies \
+                       of the rows that whizbang changed. This command deletes both, whatever their age.\n\n\
+                       It can't be undone and keeps no copy. Ids, reasons and command lines stay in the audit log."
+)]
+pub struct Erase {
+    /// Purged streams
+    #[arg(value_name = "ID", value_parser = parse_uuid, required_unless_present = "all")]
+    ids: Vec<Uuid>,
+    /// Erase every purged stream that has dead letters or saved rows
+    #[arg(long, conflicts_with = "ids")]
+    all: bool,
+    #[command(flatten)]
+    bulk: BulkFlags,
+    #[command(flatten)]
+    change: ChangeFlags,
+}
+
+impl Erase {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let mut streams = self.ids;
+        if self.all {
+            let left = context.store.read(async |tx| erasure::leftovers(tx, None).await).await?;
+            streams.extend(left.iter().map(|left| left.stream_id));
+        }
+        streams.sort_unstable();
+        streams.dedup();
+        let selection = json!({"ids": streams.len(), "all": self.all});
+        changes::run(
+            context,
+            &Erasing,
+            &Chosen::new(Members::Ids(streams), selection),
+            &self.change,
+            &self.bulk,
+        )
+        .await
+    }
+}

@@ -1,0 +1,170 @@
+//! Whether a message may run again. Every change that makes a message runnable applies these rules.
+
+use uuid::Uuid;
+
+use super::change::Objection;
+use super::printed::command;
+use super::replay::order::LaterRan;
+use super::tables::WorkTable;
+use super::tools::instant::Instant;
+
+/// Allows a message that may have run before.
+pub const AGAIN: &str = "--again";
+/// Allows a message to run after newer ones of its stream.
+pub const ALLOW_OUT_OF_ORDER: &str = "--allow-out-of-order";
+
+/// How the message becomes runnable.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Route {
+    /// whizbang replays it.
+    Replay,
+    /// The service recovers it and appends it to its stream.
+    Recovery,
+    /// Its row is restored or rescheduled, and keeps its position.
+    InPlace,
+}
+
+/// What the service's tables say about a message and its stream. The default is that they say nothing.
+#[derive(Clone, Debug, Default)]
+pub struct Evidence {
+    /// `None` if the dead letter's source table is unknown.
+    pub table: Option<WorkTable>,
+    pub is_event: bool,
+    /// Its event is in the event store.
+    pub is_stored: bool,
+    pub stream: Stream,
+    /// Whether the service has completed the message. `None` if it keeps no record that would tell (facts §1.18).
+    pub completed: Option<bool>,
+    pub successor: Option<Successor>,
+    /// It is a projection item whose event has lost its body (facts §6.37).
+    pub body_gone: bool,
+    /// It was dead-lettered to wait for its stream to be restored from the archive.
+    pub awaits_restore: bool,
+}
+
+/// The lifecycle of a stream (facts §1.17).
+#[derive(Clone, Debug, Default)]
+pub struct Stream {
+    pub purged_at: Option<Instant>,
+    pub sealed_at: Option<Instant>,
+    /// `None` if the schema or the role's grants don't tell.
+    pub archived: Option<bool>,
+    pub restore: Option<Restore>,
+}
+
+/// An unfinished request to restore an archived stream.
+#[derive(Clone, Debug)]
+pub enum Restore {
+    Running,
+    Failed { error: Option<String> },
+}
+
+/// A newer event that supersedes the message (facts §1.20).
+#[derive(Clone, Copy, Debug)]
+pub struct Successor {
+    pub event_id: Uuid,
+    /// It is still waiting in the message's work table.
+    pub waits: bool,
+}
+
+/// The reasons not to run the message, most serious first.
+pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
+    if let Some(at) = evidence.stream.purged_at {
+        return vec![purged(at)];
+    }
+    // A row that is restored in place doesn't pass through the service's store, and fails no worse than it did before.
+    let futile =
+        if route == Route::InPlace { None } else { closed_stream(evidence).or_else(|| body_gone(evidence)) };
+    [futile, completed(evidence), superseded(evidence, route)].into_iter().flatten().collect()
+}
+
+/// Objects to bringing back anything of a purged stream, even as a dead letter.
+pub fn purged(at: Instant) -> Objection {
+    let message = format!(
+        "its stream was purged at {}; {} deletes what is left of it",
+        at.rfc3339(),
+        command!("stream erase --all")
+    );
+    Objection::new("stream-purged", message)
+}
+
+/// Objects to running a message after newer ones of its stream. `evidence` says how we know.
+///
+/// Only a replay is refused when we can't tell. The other routes would then refuse nearly every command, because
+/// commands leave no trace after they run.
+pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Objection> {
+    match later {
+        LaterRan::Yes => {
+            let message = format!("later messages of its stream ran already: {evidence}");
+            Some(Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message))
+        }
+        LaterRan::Unknown if route == Route::Replay => {
+            let message = format!("later messages of its stream may have run already: {evidence}");
+            Some(Objection::ask(ALLOW_OUT_OF_ORDER, "order-unknown", message))
+        }
+        LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
+    }
+}
+
+/// Objects if the service would dead-letter the message again, because its stream is sealed or archived.
+fn closed_stream(evidence: &Evidence) -> Option<Objection> {
+    let stream = &evidence.stream;
+    let is_appended = match evidence.table? {
+        WorkTable::Outbox => evidence.is_event || evidence.awaits_restore,
+        WorkTable::Inbox => (evidence.is_event && !evidence.is_stored) || evidence.awaits_restore,
+        WorkTable::Perspective => false,
+    };
+    if let (true, Some(sealed_at)) = (is_appended, stream.sealed_at) {
+        let message = format!("its stream was sealed at {} and accepts no more events", sealed_at.rfc3339());
+        return Some(Objection::new("stream-sealed", message));
+    }
+    let needs_events = is_appended || (evidence.table == Some(WorkTable::Perspective) && !evidence.is_stored);
+    if !needs_events || !stream.archived.unwrap_or(evidence.awaits_restore) {
+        return None;
+    }
+    let restore_it = "restore the stream from the service's C# code first";
+    Some(match &stream.restore {
+        Some(Restore::Running) => Objection::new(
+            "awaits-restore",
+            "its stream is being restored from the archive, and the service recovers the message after that",
+        ),
+        Some(Restore::Failed { error }) => {
+            let error = error.as_deref().unwrap_or("no error was recorded");
+            let message = format!("restoring its stream from the archive failed ({error}); {restore_it}");
+            Objection::new("restore-failed", message)
+        }
+        None if stream.archived.is_none() => Objection::new(
+            "awaits-restore",
+            "its stream was archived, and whizbang can't tell whether it has been restored",
+        ),
+        None => Objection::new("stream-archived", format!("its stream is archived; {restore_it}")),
+    })
+}
+
+fn body_gone(evidence: &Evidence) -> Option<Objection> {
+    evidence.body_gone.then(|| {
+        let message =
+            "its event no longer has a body, so the projection can never apply it; give it up instead";
+        Objection::new("event-body-missing", message)
+    })
+}
+
+fn completed(evidence: &Evidence) -> Option<Objection> {
+    let message = match evidence.table? {
+        WorkTable::Perspective => "the projection has already applied this event",
+        _ => "the service has already handled this event, so its receptors would run twice",
+    };
+    (evidence.completed == Some(true)).then(|| Objection::unless(AGAIN, "already-handled", message))
+}
+
+fn superseded(evidence: &Evidence, route: Route) -> Option<Objection> {
+    let Successor { event_id, waits } = evidence.successor?;
+    let keeps_position = match route {
+        Route::InPlace => true,
+        Route::Replay => evidence.table == Some(WorkTable::Outbox) && evidence.is_stored,
+        Route::Recovery => false,
+    };
+    let message =
+        format!("the newer event {event_id} supersedes it, and running it would bring back the old state");
+    (!(waits && keeps_position)).then(|| Objection::unless(ALLOW_OUT_OF_ORDER, "superseded", message))
+}

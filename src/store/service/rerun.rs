@@ -1,0 +1,112 @@
+//! Reads the evidence that [`crate::domain::rerun`] judges, for dead letters, exported dead letters or work rows.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+use uuid::Uuid;
+
+use crate::domain::failure_reason::FailureReason;
+use crate::domain::rerun::{Evidence, Restore, Stream, Successor};
+use crate::domain::tables::{SourceTable, WorkTable};
+use crate::domain::tools::instant::Instant;
+use crate::error::Result;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::{Statement, statement};
+
+/// The evidence for each message, by the id of its dead letter or work row.
+pub type EvidenceById = BTreeMap<Uuid, Evidence>;
+
+macro_rules! evidence {
+    ($messages:literal) => {
+        statement(concat!(sql!($messages), sql!("service/rerun/evidence.sql")))
+    };
+}
+
+pub async fn of_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<EvidenceById> {
+    if ids.is_empty() {
+        return Ok(EvidenceById::new());
+    }
+    read(tx, evidence!("service/rerun/of_dead_letters.sql").bind(ids)).await
+}
+
+/// `lines` are dead letters as JSON that fits the table.
+pub async fn of_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
+    read(tx, evidence!("service/rerun/of_exported.sql").bind(lines)).await
+}
+
+pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Result<EvidenceById> {
+    if rows.is_empty() {
+        return Ok(EvidenceById::new());
+    }
+    let (tables, ids): (Vec<&str>, Vec<Uuid>) = rows.iter().map(|(table, id)| (table.wh_name(), *id)).unzip();
+    read(tx, evidence!("service/rerun/of_work_rows.sql").bind(tables).bind(ids)).await
+}
+
+/// When each of these streams was purged. Streams that were not are left out.
+pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<Uuid, Instant>> {
+    if !tx.can_check(PURGE_MARKERS) {
+        return Ok(BTreeMap::new());
+    }
+    let ask = statement(sql!("service/rerun/purged.sql")).bind(streams);
+    Ok(tx.rows::<(Uuid, Instant)>("look for purged streams", ask).await?.into_iter().collect())
+}
+
+pub const PURGE_MARKERS: &str = "wh_stream_purge_markers";
+
+async fn read(tx: &mut ReadTx<'_>, ask: Statement) -> Result<EvidenceById> {
+    // The statement reads these tables through shapes, which are empty without a grant. Asking notes that.
+    let tables =
+        [PURGE_MARKERS, "wh_receptor_handled", "wh_receptor_handled_coverage", "wh_perspective_applied"];
+    for table in tables {
+        tx.can_check(table);
+    }
+    let knows_archive = tx.can_check("wh_stream_lifecycle") && tx.can_check("wh_archive_restore_requests");
+    let rows: Vec<EvidenceRow> = tx.rows("check whether the messages may run again", ask).await?;
+    Ok(rows.into_iter().map(|row| (row.id, row.evidence(knows_archive))).collect())
+}
+
+#[derive(FromRow)]
+struct EvidenceRow {
+    id: Uuid,
+    source_table: String,
+    failure_reason: Option<i32>,
+    is_event: bool,
+    is_stored: bool,
+    body_gone: bool,
+    purged_at: Option<Instant>,
+    sealed_at: Option<Instant>,
+    archived: bool,
+    restore_state: Option<String>,
+    restore_error: Option<String>,
+    completed: Option<bool>,
+    successor: Option<Uuid>,
+    successor_waits: Option<bool>,
+}
+
+impl EvidenceRow {
+    fn evidence(self, knows_archive: bool) -> Evidence {
+        let restore = match self.restore_state.as_deref() {
+            Some("Pending" | "Restoring") => Some(Restore::Running),
+            Some("Failed") => Some(Restore::Failed { error: self.restore_error }),
+            _ => None,
+        };
+        Evidence {
+            table: SourceTable::from_wh_name(&self.source_table).map(SourceTable::replay_table),
+            is_event: self.is_event,
+            is_stored: self.is_stored,
+            stream: Stream {
+                purged_at: self.purged_at,
+                sealed_at: self.sealed_at,
+                archived: knows_archive.then_some(self.archived),
+                restore,
+            },
+            completed: self.completed,
+            successor: self
+                .successor
+                .zip(self.successor_waits)
+                .map(|(event_id, waits)| Successor { event_id, waits }),
+            body_gone: self.body_gone,
+            awaits_restore: self.failure_reason == Some(FailureReason::AWAITING_RESTORE.as_i32()),
+        }
+    }
+}

@@ -1,0 +1,86 @@
+-- with: service/rerun/of_*.sql
+-- Reads what the service knows about each message and its stream (facts §1.17, §1.18, §1.20). Scalar subqueries and
+-- OFFSET keep the planner from scanning whole tables for a few thousand messages.
+SELECT
+    m.dead_letter_id AS id, m.source_table, m.failure_reason, known.is_event, event.event_id IS NOT NULL AS is_stored,
+    CASE WHEN kind.is_item AND event.event_id IS NOT NULL THEN (
+        SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = event.event_id
+    ) ELSE false END AS body_gone,
+    (SELECT p.purged_at FROM purge_markers AS p WHERE p.stream_id = m.stream_id AND p.perspective_name = '*') AS purged_at,
+    stream.sealed_at, coalesce(stream.state = 'Archived', false) AS archived, stream.restore_state, stream.restore_error,
+    CASE
+        WHEN kind.is_received THEN coalesce(
+            (SELECT true FROM handled_events AS h WHERE h.event_id = m.source_id),
+            -- The table covers UUIDv7 ids of events from a certain time on. The time is the id's first 48 bits.
+            (
+                SELECT false FROM handled_coverage AS c
+                WHERE known.is_event AND substr(m.source_id::text, 15, 1) = '7'
+                  AND to_timestamp(('x' || left(replace(m.source_id::text, '-', ''), 12))::bit(48)::bigint / 1000.0) >= c.covers_from
+                LIMIT 1
+            )
+        )
+        WHEN kind.is_item THEN coalesce(
+            (
+                SELECT true FROM applied_events AS a
+                WHERE a.event_id = event.event_id AND a.perspective_name = coalesce(m.perspective_name, m.envelope ->> 'perspective_name')
+            ),
+            -- Rows stay for an hour. An empty table proves nothing, because a service that fills it leaves its last row.
+            (SELECT false FROM applied_events AS a WHERE m.last_recovery_at > now() - interval '55 minutes' LIMIT 1)
+        )
+    END AS completed,
+    successor.event_id AS successor, successor.waits AS successor_waits
+FROM message AS m
+CROSS JOIN LATERAL (
+    SELECT m.source_table = 'wh_perspective_events' AS is_item, m.source_table IN ('wh_inbox', 'broker') AS is_received
+) AS kind
+LEFT JOIN LATERAL (
+    SELECT e.event_id, e.version, e.supersede_key, e.supersede_group
+    FROM event_rows AS e
+    WHERE e.event_id = CASE
+        WHEN NOT kind.is_item THEN m.source_id
+        WHEN m.envelope ->> 'event_id' ~* '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN (m.envelope ->> 'event_id')::uuid
+    END
+    OFFSET 0
+) AS event ON true
+CROSS JOIN LATERAL (
+    SELECT event.event_id IS NOT NULL OR coalesce(m.failure_reason IN (25, 26, 27) OR m.envelope -> 'is_event' = 'true', false) AS is_event,
+           coalesce(event.supersede_key, m.metadata ->> 'sk', m.envelope #>> '{metadata,sk}') AS key
+    OFFSET 0
+) AS known
+LEFT JOIN LATERAL (
+    SELECT l.sealed_at, l.state, r.state AS restore_state, r.error AS restore_error
+    FROM stream_lifecycle AS l
+    LEFT JOIN restore_requests AS r ON r.stream_id = l.stream_id
+    WHERE l.stream_id = m.stream_id
+    OFFSET 0
+) AS stream ON true
+LEFT JOIN LATERAL (
+    SELECT newer.event_id, newer.waits
+    FROM (
+        SELECT e.event_id, e.event_type::text, e.supersede_group, coalesce(
+            (SELECT true FROM outbox_rows AS w WHERE w.message_id = e.event_id AND w.processed_at IS NULL AND NOT kind.is_received),
+            (SELECT true FROM inbox_states AS w WHERE w.message_id = e.event_id AND w.processed_at IS NULL AND kind.is_received),
+            false
+        ) AS waits
+        FROM event_rows AS e
+        WHERE e.stream_id = m.stream_id AND e.supersede_key = known.key AND e.event_id <> m.source_id
+          -- An event that is not stored yet would be appended last, so any other counts unless its origin says that it is older.
+          AND coalesce(
+              e.version > event.version,
+              CASE WHEN kind.is_received AND jsonb_typeof(m.envelope #> '{event_data,sseq}') = 'number'
+                  THEN e.origin_commit_sequence >= nullif((m.envelope #>> '{event_data,sseq}')::numeric, 0) END,
+              true
+          )
+        UNION ALL
+        SELECT w.message_id, w.message_type, w.metadata ->> 'sg', true
+        FROM inbox_states AS s
+        JOIN inbox_rows AS w ON w.message_id = s.message_id
+        WHERE kind.is_received AND s.stream_id = m.stream_id AND s.processed_at IS NULL AND s.message_id > m.source_id
+          AND w.metadata ->> 'sk' = known.key
+    ) AS newer
+    WHERE known.key IS NOT NULL AND NOT kind.is_item
+      AND coalesce(newer.supersede_group, newer.event_type)
+          = coalesce(event.supersede_group, m.metadata ->> 'sg', m.envelope #>> '{metadata,sg}', m.message_type)
+    ORDER BY newer.waits
+    LIMIT 1
+) AS successor ON true

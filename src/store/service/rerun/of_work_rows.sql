@@ -1,0 +1,19 @@
+-- The messages for evidence.sql: work rows, with the columns that their dead letters would have.
+-- $1 their tables  $2 their ids
+WITH message AS (
+    SELECT asked.id AS dead_letter_id, asked.source_table, asked.id AS source_id, w.*,
+           NULL::int AS failure_reason, NULL::timestamptz AS last_recovery_at
+    FROM unnest($1::text[], $2::uuid[]) AS asked (source_table, id)
+    CROSS JOIN LATERAL (
+        SELECT w.stream_id, w.message_type::text, NULL::text AS perspective_name, w.metadata,
+               jsonb_build_object('is_event', w.is_event) AS envelope
+        FROM outbox_rows AS w WHERE asked.source_table = 'wh_outbox' AND w.message_id = asked.id
+        UNION ALL
+        SELECT w.stream_id, w.message_type, NULL, w.metadata,
+               jsonb_build_object('is_event', w.is_event, 'event_data', jsonb_build_object('sseq', w.event_data -> 'sseq'))
+        FROM inbox_rows AS w WHERE asked.source_table = 'wh_inbox' AND w.message_id = asked.id
+        UNION ALL
+        SELECT w.stream_id, NULL, w.perspective_name, NULL, jsonb_build_object('event_id', w.event_id)
+        FROM perspective_rows AS w WHERE asked.source_table = 'wh_perspective_events' AND w.event_work_id = asked.id
+    ) AS w
+)

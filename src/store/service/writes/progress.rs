@@ -1,0 +1,106 @@
+//! Preserves the progress of collective events (facts §1.16).
+//!
+//! The service's triggers mark an event's progress rows as abandoned when its dead letter is inserted, and delete the
+//! abandoned rows along with it. Without them the event is applied again from the first row.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use crate::domain::work_row::WorkRow;
+use crate::error::Result;
+use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+/// The field of an item's `after` that holds the saved rows.
+const FIELD: &str = "progress";
+/// The key of the row that the trigger adds for handlers that have none.
+const ALL_HANDLERS: &str = "*";
+
+/// The collective event that a work row applies.
+pub fn event_of(row: &WorkRow) -> Option<Uuid> {
+    row.event_id.filter(|_| row.perspective_name.as_deref() == Some("__collective__"))
+}
+
+/// The collective events of those dead letters that have one, by dead letter.
+pub async fn events_of_letters(tx: &mut ReadTx<'_>, letters: Vec<Uuid>) -> Result<BTreeMap<Uuid, Uuid>> {
+    if letters.is_empty() || !is_kept(tx) {
+        return Ok(BTreeMap::new());
+    }
+    let ask = statement(sql!("service/writes/progress/events.sql")).bind(letters);
+    Ok(tx.rows::<(Uuid, Uuid)>("look for collective events", ask).await?.into_iter().collect())
+}
+
+fn is_kept(tx: &ReadTx<'_>) -> bool {
+    tx.capabilities().table("wh_collective_apply_progress")
+}
+
+/// All progress rows of some events, as images.
+#[derive(Debug, Default)]
+pub struct Progress(BTreeMap<Uuid, Vec<Value>>);
+
+impl Progress {
+    /// Adds the current rows of these events.
+    pub async fn read(&mut self, tx: &mut ReadTx<'_>, events: impl Iterator<Item = Uuid>) -> Result<()> {
+        let events: Vec<Uuid> = events.collect();
+        if events.is_empty() || !is_kept(tx) {
+            return Ok(());
+        }
+        let ask = statement(sql!("service/writes/progress/rows.sql")).bind(events);
+        let rows: Vec<(Uuid, Json<Vec<Value>>)> =
+            tx.rows("read the progress of collective events", ask).await?;
+        self.0.extend(rows.into_iter().map(|(event, rows)| (event, rows.0)));
+        Ok(())
+    }
+
+    /// Saves an event's rows in an item's `after`.
+    pub fn record(&self, event: Option<Uuid>, after: &mut Value) {
+        if let Some(rows) = event.and_then(|event| self.0.get(&event)) {
+            after[FIELD] = json!(rows);
+        }
+    }
+
+    /// Whether a handler has applied the event to some rows but not to all.
+    pub fn is_partial(&self, event: Uuid) -> bool {
+        let is_partial = |row: &Value| row["completed"] == false && !row["through_id"].is_null();
+        self.0.get(&event).is_some_and(|rows| rows.iter().any(is_partial))
+    }
+
+    /// Takes back the marks of an event's dead letter. `saved` has the rows from before it was inserted, unless an older
+    /// version made the record. Only the marks are taken from them, because the event may have made progress since.
+    pub fn unmark(&mut self, event: Uuid, saved: Option<&[Value]>) {
+        let Some(rows) = self.0.get_mut(&event) else { return };
+        let was_abandoned = |row: &Value| {
+            let is_same = |before: &&Value| before["entry_key"] == row["entry_key"];
+            saved.into_iter().flatten().find(is_same).is_some_and(|before| before["abandoned"] == true)
+        };
+        rows.retain(|row| row["entry_key"] != ALL_HANDLERS || was_abandoned(row));
+        for row in rows {
+            row["abandoned"] = json!(row["abandoned"] == true && was_abandoned(row));
+        }
+    }
+
+    /// Adds the saved rows that were deleted along with an event's dead letter.
+    pub fn add_deleted(&mut self, event: Uuid, saved: &[Value]) {
+        let Some(rows) = self.0.get_mut(&event) else { return };
+        for row in saved.iter().filter(|row| row["abandoned"] == true) {
+            if rows.iter().all(|present| present["entry_key"] != row["entry_key"]) {
+                rows.push(row.clone());
+            }
+        }
+    }
+
+    /// Replaces the events' rows in the table with these.
+    pub async fn write(self, tx: &mut AuditedTx<'_>) -> Result<()> {
+        if self.0.is_empty() {
+            return Ok(());
+        }
+        let events: Vec<Uuid> = self.0.keys().copied().collect();
+        let rows: Value = self.0.into_values().flatten().collect();
+        let write = statement(sql!("service/writes/progress/write.sql")).bind(events).bind(rows);
+        tx.execute("restore the progress of collective events", write).await.map(drop)
+    }
+}

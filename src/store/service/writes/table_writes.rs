@@ -1,0 +1,62 @@
+//! Counts the rows that the transaction has written to each table, including those that triggers wrote.
+
+use std::collections::BTreeMap;
+
+use sqlx::FromRow;
+
+use crate::error::Result;
+use crate::store::postgres::batch::Inline;
+use crate::store::postgres::read::{ReadTx, read};
+
+/// The tables that our changes are known to write. An undo restores them, or warns about what it can't restore.
+const EXPECTED: [&str; 14] = [
+    "wh_outbox",
+    "wh_inbox",
+    "wh_inbox_state",
+    "wh_perspective_events",
+    "wh_dead_letters",
+    "wh_message_deduplication",
+    "wh_collective_apply_progress",
+    "wh_perspective_cursors",
+    "wh_event_store",
+    "wh_event_body",
+    "wh_stream_lifecycle",
+    // The service rebuilds these by itself.
+    "wh_active_streams",
+    "wh_doorbell_queue",
+    "wh_notify_state",
+];
+
+/// The counts for the tables that we don't expect to be written, or `None` if the server doesn't count.
+///
+/// They may include earlier transactions of the session, so only a difference has a meaning.
+pub struct TableWrites(Option<BTreeMap<String, i64>>);
+
+#[derive(FromRow)]
+struct Count {
+    counting: bool,
+    name: Option<String>,
+    rows: Option<i64>,
+}
+
+impl TableWrites {
+    pub async fn read(tx: &mut ReadTx<'_>) -> Result<Self> {
+        let doing = "check which tables were written";
+        let [rows] = tx.batch(doing, [Inline::new(sql!("service/writes/table_writes.sql"))]).await?;
+        let counts: Vec<Count> = read(doing, &rows)?;
+        let counting = counts.iter().all(|count| count.counting);
+        let counts = counts.into_iter().filter_map(|count| count.name.zip(count.rows));
+        Ok(Self(counting.then(|| counts.filter(|(name, _)| !EXPECTED.contains(&name.as_str())).collect())))
+    }
+
+    /// The unexpected tables that were written since `earlier`, or `None` if that is unknown.
+    pub fn since(self, earlier: &Self) -> Option<Vec<String>> {
+        let (now, earlier) = (self.0?, earlier.0.as_ref()?);
+        Some(
+            now.into_iter()
+                .filter(|(name, rows)| earlier.get(name) != Some(rows))
+                .map(|(name, _)| name)
+                .collect(),
+        )
+    }
+}
