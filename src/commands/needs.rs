@@ -7,15 +7,21 @@ use crate::error::ExitStatus;
 use crate::view::{Column, Field, Rows};
 
 /// The checks, most urgent first.
-const URGENCY: [&str; 13] = [
+const URGENCY: [&str; 19] = [
     "instances",
+    "partition-map",
+    "roles",
+    "event-bodies",
     "blocked-streams",
+    "schedules",
     "dead-letters",
     "interrupted-operations",
     "poison",
     "compensation-failed",
     "stuck-sagas",
     "pending-approvals",
+    "rewinds",
+    "maintenance",
     "parked-overdue",
     "invariants",
     "audit-chain",
@@ -27,6 +33,7 @@ pub(super) struct Need<'f> {
     pub finding: &'f Finding,
     pub text: &'f str,
     pub command: Command,
+    pub remedy: Option<&'f str>,
 }
 
 /// Lists what needs attention and is not acknowledged, most urgent first.
@@ -37,7 +44,7 @@ pub(super) fn needs(findings: &[Finding]) -> Vec<Need<'_>> {
         .filter_map(|finding| {
             let need = finding.need.as_ref()?;
             let command = Command::new(&need.command).of(finding.service.as_str());
-            Some(Need { finding, text: &need.text, command })
+            Some(Need { finding, text: &need.text, command, remedy: need.remedy.as_deref() })
         })
         .collect();
     needs.sort_by_key(|need| URGENCY.iter().position(|name| *name == need.finding.name));
@@ -65,6 +72,7 @@ pub(super) fn rows(findings: &[Finding]) -> Rows {
         state: finding.state,
         text: text.to_owned(),
         command,
+        remedy: finding.need.as_ref().and_then(|need| need.remedy.clone()),
     };
     let needs = needs(findings);
     let unknown = unknown(findings).chain(not_applicable(findings)).filter(|finding| finding.need.is_none());
@@ -81,6 +89,7 @@ pub(super) struct NeedRow {
     state: State,
     text: String,
     command: Command,
+    remedy: Option<String>,
 }
 
 pub(super) const COLUMNS: &[Field<NeedRow>] = &[
@@ -89,4 +98,7 @@ pub(super) const COLUMNS: &[Field<NeedRow>] = &[
         .shows(|need| need.state.word().into()),
     Column::new("text", "what is the matter").shows(|need| need.text.clone().into()),
     Column::new("command", "what to begin with").shows(|need| need.command.line().into()),
+    Column::new("remedy", "the cause and how to fix it, if the service itself is at fault")
+        .wide()
+        .shows(|need| need.remedy.clone().into()),
 ];

@@ -13,7 +13,7 @@ use super::stream::blocked::{SURVEY_FIELDS, survey_fields};
 use super::vitals::{DiagnosedLane, Vitals};
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::diagnosis::{Cause, Survey, SurveyScope};
+use crate::domain::diagnosis::{Cause, Circumstances, Survey, SurveyScope};
 use crate::domain::tables::{WorkTable, table_name};
 use crate::domain::work_row::WorkState;
 use crate::error::{ExitStatus, Result};
@@ -93,9 +93,9 @@ fn report(context: &mut Context<'_>, services: &[Vitals]) -> Result<()> {
 }
 
 fn verdict(service: &Vitals) -> Option<String> {
-    let any_instance_alive =
-        service.circumstances.as_ref().is_some_and(|circumstances| circumstances.any_instance_alive());
-    Some(service.survey()?.sentence(any_instance_alive, SurveyScope::All))
+    let standstill =
+        service.circumstances.as_ref().map_or(Some("the instances are unknown"), Circumstances::standstill);
+    Some(service.survey()?.sentence(standstill, SurveyScope::All))
 }
 
 fn tables(service: &Vitals) -> Option<Rows> {

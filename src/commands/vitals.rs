@@ -78,14 +78,14 @@ impl Vitals {
             lane.place.table == table.wh_name() && lane.oldest_follower_at.is_some_and(|first| first == since)
         };
         let live = circumstances.instances.iter().filter(|instance| instance.live).count();
-        let why = match live {
-            0 => "no instance is alive".to_owned(),
+        let why = match (circumstances.standstill(), live) {
+            (Some(standstill), _) => standstill.to_owned(),
             _ if self.lanes().iter().any(is_behind) => {
                 "another message of their stream is in the way".to_owned()
             }
             _ if self.parts.contains(&Part::Outbox) => return,
-            1 => "the only instance has not taken them".to_owned(),
-            live => format!("{live} instances are alive and have not taken them"),
+            (None, 1) => "the only instance has not taken them".to_owned(),
+            (None, live) => format!("{live} instances are alive and have not taken them"),
         };
         let needs = self.findings.iter_mut().filter(|finding| finding.name == "oldest");
         needs

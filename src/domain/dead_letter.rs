@@ -7,6 +7,11 @@ use super::status::{Disposition, RecoveryStatus};
 use super::tables::SourceTable;
 use super::tools::instant::Instant;
 
+/// Whether a generation names a build. The event store uses a fixed one for the events that it refuses (facts §1.17).
+pub fn is_build(generation: &str) -> bool {
+    generation != "whizbang/event-store-copy"
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetter {
     /// A UUIDv7.

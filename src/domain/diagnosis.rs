@@ -4,6 +4,7 @@
 
 mod cause;
 mod circumstances;
+mod health;
 mod lane;
 mod remedy;
 mod sentence;
@@ -14,9 +15,10 @@ mod tests;
 
 pub use cause::{Cause, cause};
 pub use circumstances::{
-    Circumstances, Cursor, EventState, HeldBack, InstanceFacts, Occurrence, Owner, ParkedBy, PartitionOwner,
-    Partitions, Promotion, RowFacts,
+    Circumstances, Cursor, EventState, HeldBack, IdleInstance, InstanceFacts, Occurrence, Owner, ParkedBy,
+    PartitionOwner, Partitions, Promotion, RowFacts,
 };
+pub use health::{Problem, Symptoms, Topic};
 pub use lane::{Counts, Diagnosed, Lane, LaneFacts, Standing, blocks, diagnose};
 pub use remedy::Remedy;
 pub use survey::{Streams, Survey, SurveyScope};

@@ -88,9 +88,9 @@ impl FailureReason {
     pub const STREAM_ARCHIVED: Self = Self(26);
     /// 27: its stream is to be restored from the archive first.
     pub const AWAITING_RESTORE: Self = Self(27);
-    /// 28: the receiving code may not handle it.
+    /// 28: a permission check denied this message.
     pub const RECEPTOR_DENIED: Self = Self(28);
-    /// 29: the receiving code is quarantined.
+    /// 29: a permission check set this message aside for review. The receptor keeps handling others.
     pub const RECEPTOR_QUARANTINED: Self = Self(29);
     /// 99: the default of the column, so mostly "never failed".
     pub const UNKNOWN: Self = Self(99);

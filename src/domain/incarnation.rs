@@ -32,6 +32,18 @@ pub struct Incarnation {
     pub stack_id: Option<String>,
 }
 
+/// What happened to a dead letter for which [`Incarnation::never_ran`] is true.
+pub const NEVER_RAN: &str = "it never ran: maintenance closed it because its stream has no stored events";
+
+impl Incarnation {
+    /// Whether maintenance marked it as recovered without running it. Only the note shows that (facts §1.17).
+    pub fn never_ran(&self) -> bool {
+        let mut notes = self.operator_notes.iter().flat_map(|notes| notes.lines());
+        self.letter.recovered_at.is_some()
+            && notes.any(|note| note.starts_with("auto-settled by maintenance"))
+    }
+}
+
 impl DeadLetter {
     /// Describes what the service will do with this dead letter.
     ///

@@ -6,7 +6,7 @@ use std::fmt;
 pub enum Fate {
     /// It was dead-lettered again, and nobody has replayed the new dead letter.
     DeadAgain,
-    /// The service declined to recover it: its dead letter is held or given up.
+    /// The service declined to recover it: its dead letter is held, given up, or was closed by maintenance.
     Refused,
     /// It is in its work table, and failed since.
     Failing,

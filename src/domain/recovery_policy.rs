@@ -55,6 +55,7 @@ pub fn policy(reason: FailureReason) -> RecoveryPolicy {
     let (max_attempts, cooldown, end) = match reason {
         FailureReason::THROTTLED | FailureReason::TRANSPORT_NOT_READY => (3, 30 * MINUTE, EndState::GivenUp),
         FailureReason::TRANSPORT_EXCEPTION => (3, HOUR, EndState::GivenUp),
+        FailureReason::BROKER_DEAD_LETTER => (3, HOUR, EndState::Held),
         FailureReason::LEASE_EXPIRED => (5, 0, EndState::GivenUp),
         FailureReason::MAX_ATTEMPTS_EXCEEDED => (1, 6 * HOUR, EndState::Held),
         FailureReason::EVENT_STORAGE_FAILURE
@@ -189,6 +190,7 @@ mod tests {
             (7, (0, 0, Held)),
             (4, (0, 0, Held)),
             (3, (0, 0, Held)),
+            (17, (3, 60, Held)),
             (18, (0, 0, Held)),
             (22, (0, 0, Held)),
             (23, (5, 1, Held)),
@@ -201,7 +203,7 @@ mod tests {
         ] {
             assert_eq!(numbers(reason), expected, "{reason}");
         }
-        for reason in [0, 10, 11, 12, 13, 14, 15, 16, 17, 19, 20, 21, 42, 99] {
+        for reason in [0, 10, 11, 12, 13, 14, 15, 16, 19, 20, 21, 42, 99] {
             assert_eq!(numbers(reason), (1, 60, Held), "{reason}");
         }
     }

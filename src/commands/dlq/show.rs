@@ -16,6 +16,7 @@ use crate::context::Context;
 use crate::domain::campaign::Cohort;
 use crate::domain::dead_letter::{DeadLetter, Next, RecoveryRules};
 use crate::domain::incarnation::Incarnation;
+use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::printed::command;
 use crate::domain::signature::signature;
 use crate::domain::tables::table_name;
@@ -288,7 +289,12 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
         .ahead()
         .shows(|row| next_at(row.next).into()),
         Column::new("outlook", "what the service does with it by itself, in words")
-            .shows(|row| row.letter().outlook(row.next, None).into()),
+            .shows(|row| match row.incarnation.never_ran() {
+                true => format!("nothing; {NEVER_RAN}").into(),
+                false => row.letter().outlook(row.next, None).into(),
+            }),
+        Column::new("never_ran", "true if maintenance marked it as recovered without running it; otherwise null")
+            .shows(|row| row.incarnation.never_ran().then_some(true).into()),
         Column::new(
             "replay",
             "what `replay` without further flags would do with it, or why it would refuse; null where that could not be judged",

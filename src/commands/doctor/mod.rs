@@ -2,6 +2,7 @@
 
 mod finding;
 mod grants;
+mod health;
 mod run;
 mod server;
 mod service;

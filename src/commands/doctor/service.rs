@@ -69,6 +69,8 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
     findings.extend(isolated("inbox-claims", found)?);
     let found = store.read_of(service, async |tx| instances::list(tx).await).await;
     findings.extend(isolated("instances", found.map(|found| vec![live(&found)]))?);
+    let found = store.read_of(service, async |tx| super::health::check(tx).await).await;
+    findings.extend(isolated("health", found)?);
     let found = store.read_of(service, async |tx| doctor::twins(tx).await).await;
     findings.extend(isolated(
         "twin-dead-letters",

@@ -88,10 +88,14 @@ async fn standings(
     if place == Place::DeadLetters {
         let recovery = tx.capabilities().recovery();
         let named = dead_letters::named(tx, &ids).await?;
-        let letters = named.into_values().flat_map(|named| named.found).map(|found| found.letter);
-        return Ok(letters
-            .map(|letter| (letter.dead_letter_id, (letter.next(recovery).shown(), None)))
-            .collect());
+        let letters: Vec<_> =
+            named.into_values().flat_map(|named| named.found).map(|found| found.letter).collect();
+        let never_ran = dead_letters::never_ran(tx, &letters).await?;
+        let standings = letters.iter().map(|letter| {
+            let id = letter.dead_letter_id;
+            (id, (if never_ran.contains(&id) { "never ran" } else { letter.next(recovery).shown() }, None))
+        });
+        return Ok(standings.collect());
     }
     let now = tx.now();
     let rows = work_rows::by_id(tx, &ids).await?.into_iter();

@@ -52,7 +52,8 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
     let now = now.into_iter().flat_map(|need| {
         let outage_line = outage(service).filter(|_| need.finding.name == "dead-letters");
         let (style, text) = (style(need.finding.state), need.text.to_owned());
-        [Line { style, text, command: Some(need.command) }].into_iter().chain(outage_line)
+        let remedy = need.remedy.map(|remedy| Line { style: CALM, text: remedy.to_owned(), command: None });
+        [Line { style, text, command: Some(need.command) }].into_iter().chain(remedy).chain(outage_line)
     });
     screen.section(URGENT, "ACT NOW", starved(service).into_iter().chain(now).collect());
     screen.section(SOON, "NOT KNOWN", without_result(unknown(&service.findings)));
@@ -143,7 +144,7 @@ fn acknowledged(service: &Vitals, layout: &Layout) -> Vec<Line> {
     lines.collect()
 }
 
-/// Lists what resolves by itself as long as an instance is alive.
+/// Lists what resolves by itself as long as the service claims work.
 fn by_itself(service: &Vitals, layout: &Layout) -> Vec<Line> {
     let of = service.service.as_str();
     let mut lines = Vec::new();
@@ -151,7 +152,7 @@ fn by_itself(service: &Vitals, layout: &Layout) -> Vec<Line> {
         let text = if service.parts.is_empty() { text } else { format!("at least {text}") };
         lines.push(Line { style: CALM, text, command: Some(command.of(of)) });
     };
-    if !service.circumstances.as_ref().is_some_and(|circumstances| circumstances.any_instance_alive()) {
+    if service.circumstances.as_ref().is_none_or(|circumstances| circumstances.standstill().is_some()) {
         return lines;
     }
     match service.survey().map_or(0, |survey| survey.streams.by_themselves()) {

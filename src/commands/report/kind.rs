@@ -50,7 +50,7 @@ const TIMELINE: &[Field<Period>] = &[
     Column::new("from", "when the period begins; null in the row for all earlier times")
         .shows(|row| row.from.into()),
     Column::new("until", "when it ends; null in the row for all later times").shows(|row| row.until.into()),
-    Column::new("recovered", "dead letters that died then and are marked as recovered")
+    Column::new("recovered", "dead letters that died then and were recovered, except those that maintenance closed without running them")
         .shows(|row| row.recovered.into()),
     Column::new("not_recovered", "the other dead letters that died then")
         .shows(|row| row.not_recovered.into()),
@@ -80,8 +80,7 @@ const AFFECTED: &[Field<Affected>] = &[
     Column::new("customer", "the customer of the scope; null in the row of a whole tenant")
         .shows(|row| row.customer.clone().into()),
     Column::new("count", "dead letters").shows(|row| row.count.into()),
-    Column::new("not_recovered", "how many of them are not marked as recovered")
-        .shows(|row| row.not_recovered.into()),
+    Column::new("not_recovered", "how many of them were not recovered").shows(|row| row.not_recovered.into()),
 ];
 
 const MONEY: &[Field<Sum>] = &[
@@ -140,7 +139,7 @@ pub static KIND: Kind<Incident> = Kind {
         Column::new("read_at", "when the database was read").shows(|row| row.read_at.into()),
         Column::new("dead_letters", "dead letters that died in this time and are still kept")
             .shows(|row| row.dead_letters().into()),
-        Column::new("not_recovered", "how many of them are not marked as recovered")
+        Column::new("not_recovered", "how many of them were not recovered")
             .shows(|row| row.deaths.as_ref().map(|deaths| deaths.not_recovered.total()).into()),
         Column::new("shared_dead_letters", "whether they are those of all services of the database")
             .shows(|row| row.shared_dead_letters.into()),

@@ -28,6 +28,7 @@ use crate::domain::tools::time_input::parse_duration;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
+use crate::store::service::health::{self, Extent};
 use crate::store::service::streams::{self, Place};
 use crate::store::{Decoded, ReadTx};
 use crate::view::{Cell, Column, InService, Kind, Lookup, Shape, Shown, Summary};
@@ -124,8 +125,8 @@ struct BlockedStreams {
 struct ServiceSurvey {
     survey: Survey,
     gaps: Vec<String>,
-    /// Whether any instance is alive to work on them.
-    any_instance_alive: bool,
+    /// Why nothing is claimed, if that is so.
+    standstill: Option<&'static str>,
     /// Notes about the service as a whole.
     notes: Vec<String>,
 }
@@ -178,7 +179,8 @@ impl listing::List for BlockedStreams {
         limit: i64,
         shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
-        let mut around = streams::circumstances(tx).await?;
+        let mut around = streams::circumstances_and_health(tx).await?;
+        let checkup = health::checkup(tx, Extent::Quick, &around).await?;
         let mut filter = self.filter.clone();
         if !self.conditions.is_empty() {
             let matches = streams::matching(tx, &self.conditions, None, MOST_MATCHES).await?;
@@ -193,8 +195,8 @@ impl listing::List for BlockedStreams {
         let known = ServiceSurvey {
             survey,
             gaps: found.gaps,
-            any_instance_alive: around.any_instance_alive(),
-            notes: around.service_notes(&service),
+            standstill: around.standstill(),
+            notes: checkup.notes.into_iter().chain(around.service_notes(&service)).collect(),
         };
         self.all.borrow_mut().insert(service, known);
         let heads: Vec<&WorkRow> =
@@ -253,7 +255,7 @@ impl listing::List for BlockedStreams {
             || self.judging.is_judged();
         let asked = if filtered { SurveyScope::Some } else { SurveyScope::All };
         let sentence = |(service, known): (&String, &ServiceSurvey)| {
-            let sentence = known.survey.sentence(known.any_instance_alive, asked);
+            let sentence = known.survey.sentence(known.standstill, asked);
             if several { format!("{service}: {sentence}") } else { sentence }
         };
         let gaps = all.values().flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());

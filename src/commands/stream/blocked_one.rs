@@ -9,7 +9,7 @@ use uuid::Uuid;
 use crate::commands::judgements::{judged_rows, rule_cell, verdict_cell};
 use crate::commands::other_ids;
 use crate::context::Context;
-use crate::domain::diagnosis::{Cause, Diagnosed, Occurrence, Remedy, RowFacts, Standing, diagnose};
+use crate::domain::diagnosis::{Cause, Diagnosed, Occurrence, Remedy, RowFacts, Standing, Topic, diagnose};
 use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::printed::command;
@@ -61,10 +61,20 @@ pub async fn run(
     let mut gaps = Vec::new();
     let mut known = false;
     let mut waits = false;
+    let mut healthy = true;
     let for_people = context.console.layout().is_for_people();
-    for StreamDiagnosis { service, resolved, mut lanes, gaps: not_searched, known: leads_somewhere } in found
+    for StreamDiagnosis {
+        service,
+        resolved,
+        mut lanes,
+        gaps: not_searched,
+        known: leads_somewhere,
+        problems,
+    } in found
     {
         explain_id(context, id, &resolved);
+        problems.iter().for_each(|problem| context.console.warn(problem));
+        healthy &= problems.is_empty();
         dead_letters += resolved.dead_letters;
         let stream = match resolved.subject(id) {
             Subject::Stream(stream) => Some(stream),
@@ -100,6 +110,7 @@ pub async fn run(
     if rows.is_empty() {
         let asked: Vec<&str> = wanted.tables.iter().map(|table| table.name()).collect();
         context.console.note(&match asked.as_slice() {
+            [] if !healthy => format!("no message waits in the stream of {id}"),
             [] => format!("the stream of {id} is not stuck: no message waits in it"),
             tables => format!("no {} message waits in the stream of {id}", tables.join(" or ")),
         });
@@ -131,12 +142,15 @@ async fn examine(
     (judging, judges): (&MessageFilter, bool),
 ) -> Result<StreamDiagnosis> {
     let service = tx.capabilities().service.clone();
-    let StreamFacts { resolved, circumstances, lanes, gaps } = streams::examine(tx, id, search).await?;
-    let known = resolved.leads_somewhere() || !lanes.is_empty() || !gaps.is_empty();
+    let StreamFacts { resolved, circumstances, checkup, lanes, gaps } =
+        streams::examine(tx, id, search).await?;
+    // A schedule or a cursor may be the only trace of a stream.
+    let has_trace = checkup.affected.iter().any(|topic| matches!(topic, Topic::Schedules | Topic::Rewinds));
+    let known = has_trace || resolved.leads_somewhere() || !lanes.is_empty() || !gaps.is_empty();
     let of_tables = lanes.into_iter().filter(|facts| tables.is_empty() || tables.contains(&facts.lane.table));
     let lanes = of_tables.map(|facts| diagnose(facts, &circumstances, Some(&service))).collect();
     let lanes = judged(tx, judging, judges, lanes).await?;
-    Ok(StreamDiagnosis { service, resolved, lanes, gaps, known })
+    Ok(StreamDiagnosis { service, resolved, lanes, gaps, known, problems: checkup.notes })
 }
 
 /// Lines that explain why a stream's messages wait in this table and what would free them.
@@ -177,6 +191,7 @@ struct StreamDiagnosis {
     lanes: Vec<(Diagnosed, Option<Judgement>)>,
     gaps: Vec<String>,
     known: bool,
+    problems: Vec<String>,
 }
 
 /// Judges the error of each lane's subject row, and drops the lanes whose verdict the filter excludes.
@@ -374,6 +389,7 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
             "cause",
             "retry-scheduled, parked, at-most-once, live-lease, dead-lease-instance-gone, dead-lease-not-reclaimed, \
              dead-lease-instance-alive, unclaimed-no-instance, unclaimed-owned-by-another, unclaimed, instance-stopped, \
+             instance-not-claiming, partition-map-invalid, never-event-body-missing, \
              partition-without-owner, partition-handover-overdue, awaits-commit-sequence, coalescing, never-no-stream, never-state-missing, never-no-partition, never-event-missing, never-event-unstamped, \
              never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, not-blocked or unknown",
         )

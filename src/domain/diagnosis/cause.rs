@@ -68,6 +68,12 @@ pub enum DeadLease {
 pub enum Unclaimed {
     /// No instance of the service is alive.
     NoInstance,
+    /// Instances are alive, but none may claim work.
+    AllIdle,
+    /// The owner of its stream or partition is alive, but may not claim work.
+    OwnerIdle { instance_id: Uuid },
+    /// The service needs a partition map and has no valid one.
+    NoValidMap,
     /// Only the owner of the stream may take it.
     Owned {
         instance_id: Uuid,
@@ -98,12 +104,16 @@ pub enum NeverClaimable {
     NoPartition,
     /// A projection item's event is gone, so the item is leased again and again without an error (facts §4).
     EventMissing,
+    /// A projection item's event has no body, so the item fails without counting a failure (facts §6.37).
+    EventBodyMissing,
     /// A projection item's event has no commit sequence yet, so the item is leased again and again without an error.
     EventUnstamped,
     /// The projection's cursor on the stream is locked.
     CursorLocked { until: Instant },
     /// The projection's cursor on the stream is being rewound.
     CursorRewinding,
+    /// The rewind should have finished long ago.
+    RewindOverdue,
     /// The lease has no expiry, so no claim ever treats it as expired.
     LeaseWithoutEnd { instance_id: Uuid },
 }
@@ -119,6 +129,8 @@ impl Cause {
             Self::DeadLease(DeadLease::NotReclaimed { .. }) => "dead-lease-not-reclaimed",
             Self::DeadLease(DeadLease::InstanceAlive { .. }) => "dead-lease-instance-alive",
             Self::Unclaimed(Unclaimed::NoInstance) => "unclaimed-no-instance",
+            Self::Unclaimed(Unclaimed::AllIdle | Unclaimed::OwnerIdle { .. }) => "instance-not-claiming",
+            Self::Unclaimed(Unclaimed::NoValidMap) => "partition-map-invalid",
             Self::Unclaimed(Unclaimed::Owned { .. }) => "unclaimed-owned-by-another",
             Self::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => "partition-without-owner",
             Self::Unclaimed(Unclaimed::HandoverOverdue { .. }) => "partition-handover-overdue",
@@ -130,9 +142,12 @@ impl Cause {
             Self::NeverClaimable(NeverClaimable::StateMissing) => "never-state-missing",
             Self::NeverClaimable(NeverClaimable::NoPartition) => "never-no-partition",
             Self::NeverClaimable(NeverClaimable::EventMissing) => "never-event-missing",
+            Self::NeverClaimable(NeverClaimable::EventBodyMissing) => "never-event-body-missing",
             Self::NeverClaimable(NeverClaimable::EventUnstamped) => "never-event-unstamped",
             Self::NeverClaimable(NeverClaimable::CursorLocked { .. }) => "cursor-locked",
-            Self::NeverClaimable(NeverClaimable::CursorRewinding) => "cursor-rewinding",
+            Self::NeverClaimable(NeverClaimable::CursorRewinding | NeverClaimable::RewindOverdue) => {
+                "cursor-rewinding"
+            }
             Self::NeverClaimable(NeverClaimable::LeaseWithoutEnd { .. }) => "never-lease-without-end",
             Self::FinishedButScheduled(_) => "finished-but-scheduled",
             Self::NotBlocked => "not-blocked",
@@ -150,7 +165,9 @@ impl Cause {
             }
             Self::Unclaimed(Unclaimed::Owned { live, .. }) => !live,
             Self::Unclaimed(Unclaimed::NoPartitionOwner { lately, .. }) => !lately,
-            Self::Unclaimed(Unclaimed::HandoverOverdue { .. }) => true,
+            Self::Unclaimed(
+                Unclaimed::HandoverOverdue { .. } | Unclaimed::AllIdle | Unclaimed::NoValidMap,
+            ) => true,
             Self::DeadLease(DeadLease::InstanceGone { expires, .. }) => *expires == Instant::Infinity,
             _ => false,
         }
@@ -231,7 +248,7 @@ fn lacks_instances(held: &Cause, facts: &RowFacts, around: &Circumstances) -> bo
         }
         Cause::DeadLease(DeadLease::NotReclaimed { .. }) => {
             let owned = facts.owner.is_some() || facts.partition.is_some();
-            !around.any_instance_alive() || owned && around.claimers(facts).is_empty()
+            around.standstill().is_some() || owned && around.claimers(facts).is_empty()
         }
         _ => false,
     }
@@ -259,6 +276,7 @@ fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable
     if row.perspective_name.as_deref() != Some(COLLECTIVE) {
         match facts.event {
             EventState::Missing => return Some(NeverClaimable::EventMissing),
+            EventState::BodyMissing => return Some(NeverClaimable::EventBodyMissing),
             // The stamp takes a moment after the event is stored (facts §1.8).
             EventState::Unstamped if waits_long(row, around.now()) => {
                 return Some(NeverClaimable::EventUnstamped);
@@ -269,7 +287,9 @@ fn projection(facts: &RowFacts, around: &Circumstances) -> Option<NeverClaimable
     let cursor = facts.cursor.as_ref()?;
     match cursor.lock_expiry.filter(|expiry| *expiry > around.now() && cursor.lock_instance_id.is_some()) {
         Some(until) => Some(NeverClaimable::CursorLocked { until }),
-        None => cursor.rewinding.then_some(NeverClaimable::CursorRewinding),
+        None if !cursor.rewinding => None,
+        None if cursor.rewind_is_overdue(around.now()) => Some(NeverClaimable::RewindOverdue),
+        None => Some(NeverClaimable::CursorRewinding),
     }
 }
 
@@ -291,7 +311,18 @@ fn unclaimed(facts: &RowFacts, around: &Circumstances) -> Cause {
     if !around.any_instance_alive() {
         return Cause::Unclaimed(Unclaimed::NoInstance);
     }
+    if around.claiming() == 0 {
+        return Cause::Unclaimed(Unclaimed::AllIdle);
+    }
+    if around.partition_map_valid == Some(false) {
+        return Cause::Unclaimed(Unclaimed::NoValidMap);
+    }
     let claimers = around.claimers(facts);
+    let owner = facts.partition.map_or(facts.owner.map(|owner| owner.instance_id), |owner| owner.instance_id);
+    let idle_owner = owner.filter(|owner| around.live(*owner) && around.idle(*owner).is_some());
+    if let Some(instance_id) = idle_owner.filter(|_| claimers.is_empty()) {
+        return Cause::Unclaimed(Unclaimed::OwnerIdle { instance_id });
+    }
     if let Some(partition) = facts.partition {
         return match waits_long(&facts.row, around.now()) {
             true => Cause::Unclaimed(unclaimed_by_partition_map(partition, claimers, around)),

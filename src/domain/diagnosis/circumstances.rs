@@ -15,12 +15,18 @@ const SILENCE: Duration = Duration::from_secs(300);
 /// The interval of the service's maintenance, which removes stopped instances (facts §6.11).
 const MAINTENANCE: Duration = Duration::from_secs(600);
 
+/// A rewind that has been pending for this long won't finish by itself. The searches in SQL use the same value.
+const REWOUND_WITHIN: Duration = Duration::from_secs(3600);
+
 /// A snapshot of the state that all rows of a service share.
 #[derive(Clone, Debug, Default)]
 pub struct Circumstances {
     /// The server's clock, which the service uses too.
     pub now: Option<Instant>,
     pub instances: Vec<InstanceFacts>,
+    pub idle_instances: Vec<IdleInstance>,
+    /// False if the service needs a partition map and has no valid one. `None` if that was not checked.
+    pub partition_map_valid: Option<bool>,
     /// Live instances that hold an unexpired stream lease. Only fetched for a split inbox, where they affect rows
     /// without a stream.
     pub stream_holders: BTreeSet<Uuid>,
@@ -94,6 +100,14 @@ pub struct InstanceFacts {
     pub liveness_window_seconds: i32,
 }
 
+/// An instance that may not claim work, even if it is alive (facts §1.7).
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct IdleInstance {
+    pub instance_id: Uuid,
+    pub phase: Option<String>,
+    pub stage: Option<i32>,
+}
+
 /// Who owns a stream (facts §1.6).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Owner {
@@ -116,6 +130,8 @@ pub enum EventState {
     Unstamped,
     /// Not in the event store.
     Missing,
+    /// Stored without a body, and the item was claimed more than once (facts §6.37).
+    BodyMissing,
 }
 
 /// The cursor of a projection on the stream (facts §1.5).
@@ -126,7 +142,14 @@ pub struct Cursor {
     pub lock_reason: Option<String>,
     /// Status bit 32: the projection has to rewind and apply the stream again.
     pub rewinding: bool,
+    /// When the pending rewind was first requested.
     pub rewind_flagged_at: Option<Instant>,
+}
+
+impl Cursor {
+    pub(super) fn rewind_is_overdue(&self, now: Instant) -> bool {
+        self.rewind_flagged_at.and_then(|at| now.since(at)).is_some_and(|pending| pending > REWOUND_WITHIN)
+    }
 }
 
 /// The schedule of an at-most-once occurrence and the run that failed (facts §1.13).
@@ -184,6 +207,14 @@ impl Circumstances {
         self.instance(id).is_some_and(|instance| instance.live)
     }
 
+    pub(super) fn idle(&self, id: Uuid) -> Option<&IdleInstance> {
+        self.idle_instances.iter().find(|instance| instance.instance_id == id)
+    }
+
+    fn may_claim(&self, id: Uuid) -> bool {
+        self.live(id) && self.idle(id).is_none()
+    }
+
     /// Whether any instance is alive. Otherwise nothing is claimed at all.
     pub fn any_instance_alive(&self) -> bool {
         self.instances.iter().any(|instance| instance.live)
@@ -221,7 +252,7 @@ impl Circumstances {
     /// The partition map decides first, then the stream's owner, then each instance's share by rank (facts §4).
     pub fn claimers(&self, facts: &RowFacts) -> Vec<Uuid> {
         if let Some(partition) = facts.partition {
-            return partition.instance_id.filter(|owner| self.live(*owner)).into_iter().collect();
+            return partition.instance_id.filter(|owner| self.may_claim(*owner)).into_iter().collect();
         }
         let living = self.ranked();
         let count = i32::try_from(living.len()).unwrap_or(i32::MAX).max(1);
@@ -235,9 +266,9 @@ impl Circumstances {
         living.iter().enumerate().filter(|(rank, id)| claims(*rank, **id)).map(|(_, id)| *id).collect()
     }
 
-    /// The number of live instances.
+    /// The number of instances that claim work.
     pub fn claiming(&self) -> i32 {
-        i32::try_from(self.living().count()).unwrap_or(i32::MAX)
+        i32::try_from(self.ranked().len()).unwrap_or(i32::MAX)
     }
 
     /// Returns `Some` if inbox rows without a stream cannot be claimed (facts §4, era D).
@@ -251,13 +282,14 @@ impl Circumstances {
         Some(sole.and_then(|holder| self.ranked().binary_search(holder).ok()))
     }
 
-    fn living(&self) -> impl Iterator<Item = &InstanceFacts> {
+    pub(super) fn living(&self) -> impl Iterator<Item = &InstanceFacts> {
         self.instances.iter().filter(|instance| instance.live)
     }
 
-    /// The live instances, by rank.
+    /// The instances that claim work, by rank.
     fn ranked(&self) -> Vec<Uuid> {
         let mut living: Vec<Uuid> = self.living().map(|instance| instance.instance_id).collect();
+        living.retain(|id| self.may_claim(*id));
         living.sort_unstable();
         living
     }

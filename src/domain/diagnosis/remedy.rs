@@ -4,6 +4,7 @@ use std::cmp::Reverse;
 
 use super::cause::{Cause, DeadLease, NeverClaimable, Unclaimed};
 use super::circumstances::{Circumstances, Promotion, RowFacts};
+use super::health::{FINISH_REWIND, RESTORE_MAP, RESUME_INSTANCE};
 use super::lane::Diagnosed;
 use super::sentence::{messages, runs_out};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
@@ -69,7 +70,9 @@ fn best_remedy(cause: &Cause, verdict: Option<Verdict>) -> &'static str {
         Cause::NeverClaimable(NeverClaimable::StateMissing) => "retry",
         Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd { .. })
         | Cause::DeadLease(DeadLease::InstanceGone { .. }) => "release",
-        Cause::NeverClaimable(NeverClaimable::EventMissing | NeverClaimable::NoStream) => "promote",
+        Cause::NeverClaimable(
+            NeverClaimable::EventMissing | NeverClaimable::EventBodyMissing | NeverClaimable::NoStream,
+        ) => "promote",
         Cause::Parked | Cause::AtMostOnce(_) | Cause::RetryScheduled(_) | Cause::Unknown => {
             match (verdict, cause.stalls()) {
                 // The message would fail again, or nobody knows whether it took effect.
@@ -105,6 +108,9 @@ impl RemedyInputs<'_> {
             Cause::InstanceStopped { .. }
             | Cause::Unclaimed(
                 Unclaimed::NoInstance
+                | Unclaimed::AllIdle
+                | Unclaimed::OwnerIdle { .. }
+                | Unclaimed::NoValidMap
                 | Unclaimed::Owned { live: false, .. }
                 | Unclaimed::NoPartitionOwner { .. }
                 | Unclaimed::HandoverOverdue { .. },
@@ -155,6 +161,9 @@ impl RemedyInputs<'_> {
             | Cause::Coalescing(_)
             | Cause::Unclaimed(
                 Unclaimed::Owned { live: false, .. }
+                | Unclaimed::AllIdle
+                | Unclaimed::OwnerIdle { .. }
+                | Unclaimed::NoValidMap
                 | Unclaimed::NoPartitionOwner { .. }
                 | Unclaimed::HandoverOverdue { .. },
             ) => true,
@@ -275,6 +284,12 @@ impl RemedyInputs<'_> {
             Cause::NeverClaimable(NeverClaimable::CursorRewinding) => {
                 self.nothing("wait", "the projection replays the stream, then goes on")
             }
+            Cause::NeverClaimable(NeverClaimable::RewindOverdue) => self.nothing("wait", FINISH_REWIND),
+            Cause::Unclaimed(Unclaimed::AllIdle) => self.nothing("wait", RESUME_INSTANCE),
+            Cause::Unclaimed(Unclaimed::OwnerIdle { .. }) => {
+                self.nothing("wait", "if no other instance takes over, resume or stop the owner")
+            }
+            Cause::Unclaimed(Unclaimed::NoValidMap) => self.nothing("wait", RESTORE_MAP),
             Cause::Unclaimed(Unclaimed::NoInstance) => {
                 self.nothing("wait", "nothing changes until an instance runs: start the service")
             }
@@ -328,10 +343,12 @@ impl RemedyInputs<'_> {
             (_, Some(_)) => "it runs now, perhaps a second time, though it must run only once",
             (_, None) => "it runs now",
         };
-        // Nothing runs unless an instance is alive.
-        let runs = match self.around.any_instance_alive() {
-            true => runs.to_owned(),
-            false => runs.replace(" now", " once an instance is alive"),
+        let runs = match self.around.standstill() {
+            None => runs.to_owned(),
+            Some(_) if self.around.any_instance_alive() => {
+                runs.replace(" now", " once the service claims work")
+            }
+            Some(_) => runs.replace(" now", " once an instance is alive"),
         };
         Remedy {
             name: "retry",
@@ -401,19 +418,22 @@ impl RemedyInputs<'_> {
             return self
                 .nothing("promote", "refused: the service's function would destroy it; retry it first");
         }
-        let more: &[&str] = match self.around.promotion {
+        let mut more = match self.around.promotion {
             Promotion::Impossible => {
                 return self.nothing("promote", "impossible: the service keeps no dead letters");
             }
-            Promotion::NeedsGeneration => &["--generation '..'"],
-            Promotion::Ready => &[],
+            Promotion::NeedsGeneration => vec!["--generation '..'"],
+            Promotion::Ready => Vec::new(),
         };
+        let can_never_run = matches!(self.cause, Cause::NeverClaimable(NeverClaimable::EventBodyMissing));
+        more.extend(can_never_run.then_some("--give-up"));
+        let fate = if can_never_run { "given up" } else { "held" };
         Remedy {
             name: "promote",
-            effect: format!("it moves to the dead letters, and is held there; {}", self.followers()),
+            effect: format!("it moves to the dead letters, and is {fate} there; {}", self.followers()),
             claimable: self.freed(),
             still_blocked_by: self.remaining(),
-            command: Some(self.command("promote", more)),
+            command: Some(self.command("promote", &more)),
         }
     }
 }

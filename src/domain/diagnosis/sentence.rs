@@ -62,8 +62,12 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
         Standing::Blocked if cause.stalls() => {
             format!("{name} is stuck (needs you): {id} {short}; {}", behind(lane, now))
         }
-        Standing::Blocked if around.any_instance_alive() => {
+        Standing::Blocked if around.standstill().is_none() => {
             format!("{name} is waiting (continues by itself): {id} {short}; {}", behind(lane, now))
+        }
+        Standing::Blocked if around.any_instance_alive() => {
+            let standstill = around.standstill().unwrap_or_default();
+            format!("{name} is waiting, and {standstill}: {id} {short}; {}", behind(lane, now))
         }
         Standing::Blocked => {
             format!(
@@ -71,7 +75,7 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
                 behind(lane, now)
             )
         }
-        _ if facts.row.table == WorkTable::Inbox && cause.passed_over() => {
+        _ if facts.row.table == WorkTable::Inbox && cause.passed_over() && !stops_everything(cause) => {
             let needs = if cause.stalls() { "; that one needs you" } else { "" };
             format!("{name} is not stuck: the other messages run past {id}, which {short}{needs}")
         }
@@ -81,6 +85,10 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
         }
         _ => format!("{name} is not stuck: {id} {short}"),
     }
+}
+
+fn stops_everything(cause: &Cause) -> bool {
+    matches!(cause, Cause::Unclaimed(Unclaimed::AllIdle | Unclaimed::NoValidMap))
 }
 
 /// `3 messages wait behind it, the oldest for 3h`.
@@ -175,6 +183,9 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
 fn unclaimed_phrase(unclaimed: &Unclaimed, now: Instant) -> String {
     match unclaimed {
         Unclaimed::NoInstance => "waits, for no instance of the service is alive".to_owned(),
+        Unclaimed::AllIdle => "is waiting because no live instance may claim work".to_owned(),
+        Unclaimed::OwnerIdle { .. } => "is waiting because its owner may not claim work".to_owned(),
+        Unclaimed::NoValidMap => "is waiting because there is no valid partition map".to_owned(),
         Unclaimed::Owned { live: true, .. } => {
             "can run now; the instance that owns its stream has not taken it yet".to_owned()
         }
@@ -212,6 +223,8 @@ fn never_phrase(never: &NeverClaimable, now: Instant) -> String {
             "has no partition, so only an owner of the stream could take it".to_owned()
         }
         NeverClaimable::EventMissing => "is about an event that is not in the event store".to_owned(),
+        NeverClaimable::EventBodyMissing => "can never run because its event has no body".to_owned(),
+        NeverClaimable::RewindOverdue => "is waiting for an overdue rewind of the projection".to_owned(),
         NeverClaimable::EventUnstamped => "is about an event that has no commit sequence yet".to_owned(),
         NeverClaimable::CursorLocked { until } => {
             format!("waits for the projection's cursor, whose lock {}", runs_out(*until, now))
@@ -350,6 +363,11 @@ fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstan
     let partition = || facts.row.partition_number.unwrap_or_default();
     match unclaimed {
         Unclaimed::NoInstance => "start an instance of the service; nothing else can run it".to_owned(),
+        Unclaimed::AllIdle => around.all_instances_idle().map(|problem| problem.detail).unwrap_or_default(),
+        Unclaimed::OwnerIdle { instance_id } => around.describe_idle(*instance_id).unwrap_or_default(),
+        Unclaimed::NoValidMap => {
+            "partition_ownership_mode is 'map', and the map is missing or has expired".to_owned()
+        }
         Unclaimed::Owned { instance_id, live: true } => {
             format!(
                 "instance {instance_id}{} owns the stream and is alive: it is busy, or hangs; look in its log",
@@ -404,7 +422,13 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
                 row.attempts
             )
         }
-        NeverClaimable::CursorLocked { .. } | NeverClaimable::CursorRewinding => {
+        NeverClaimable::EventBodyMissing => {
+            let event = row.event_id.unwrap_or_default();
+            format!("the body of event {event} is gone, and the item was claimed {} times", row.attempts)
+        }
+        NeverClaimable::CursorLocked { .. }
+        | NeverClaimable::CursorRewinding
+        | NeverClaimable::RewindOverdue => {
             let cursor = facts.cursor.clone().unwrap_or_default();
             let held = match (cursor.lock_instance_id, cursor.lock_reason) {
                 (Some(id), Some(reason)) => Some(format!("{id} holds its lock for {reason}")),

@@ -48,14 +48,14 @@ impl Survey {
         self.lanes - self.stalled
     }
 
-    /// `1 stream is stuck and needs you, 8 continue by themselves`. `any_instance_alive` says whether an instance is alive.
-    pub fn sentence(&self, any_instance_alive: bool, asked: SurveyScope) -> String {
-        let by_themselves = match (self.streams.by_themselves(), any_instance_alive) {
+    /// `1 stream is stuck and needs you, 8 continue by themselves`. `standstill` says why nothing is claimed.
+    pub fn sentence(&self, standstill: Option<&str>, asked: SurveyScope) -> String {
+        let by_themselves = match (self.streams.by_themselves(), standstill) {
             (0, _) => None,
-            (1, true) => Some("1 continues by itself".to_owned()),
-            (count, true) => Some(format!("{count} continue by themselves")),
-            (1, false) => Some("1 would continue by itself, but no instance is alive".to_owned()),
-            (count, false) => Some(format!("{count} would continue by themselves, but no instance is alive")),
+            (1, None) => Some("1 continues by itself".to_owned()),
+            (count, None) => Some(format!("{count} continue by themselves")),
+            (1, Some(why)) => Some(format!("1 would continue by itself, but {why}")),
+            (count, Some(why)) => Some(format!("{count} would continue by themselves, but {why}")),
         };
         let stuck = match (self.streams.stuck, self.partial || self.streams.more) {
             (0, _) if self.partial => "no stream is known to be stuck".to_owned(),
@@ -97,7 +97,8 @@ mod tests {
 
     fn said(streams: i64, stuck: i64, partial: bool, any_instance_alive: bool) -> String {
         let survey = of(streams, stuck);
-        Survey { partial, ..survey }.sentence(any_instance_alive, SurveyScope::All)
+        Survey { partial, ..survey }
+            .sentence((!any_instance_alive).then_some("no instance is alive"), SurveyScope::All)
     }
 
     fn of(all: i64, stuck: i64) -> Survey {
@@ -116,8 +117,8 @@ mod tests {
 
     #[test]
     fn under_a_filter_nothing_is_said_of_the_other_streams() {
-        let sentence = Survey::default().sentence(true, SurveyScope::Some);
-        let moving = of(1, 0).sentence(true, SurveyScope::Some);
+        let sentence = Survey::default().sentence(None, SurveyScope::Some);
+        let moving = of(1, 0).sentence(None, SurveyScope::Some);
         assert_eq!(moving, "no matching stream is stuck, 1 continues by itself");
         assert_eq!(sentence, "no stuck or waiting stream matches");
     }

@@ -18,6 +18,11 @@ pub static RULES: &[BuiltIn] = &[
         doc: "a duplicate is not poison: what it wanted may be there already",
         holds: duplicate,
     },
+    BuiltIn {
+        name: "event-body-missing",
+        doc: "a projection item can never run once the body of its event is gone",
+        holds: event_body_missing,
+    },
     BuiltIn { name: "unreadable", doc: "what cannot be read or is not valid stays so", holds: unreadable },
     BuiltIn {
         name: "declined",
@@ -136,6 +141,14 @@ fn duplicate(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     Some((Verdict::Probe, format!("{what}: what it wanted to store may be there already")))
 }
 
+/// The number of this failure reason is not known (facts §2), so only the error text decides.
+fn event_body_missing(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+    let missing = case.error?.contains("EventBodyMissing") || case.says(wording::BODY_MISSING).is_some();
+    missing.then(|| {
+        (Verdict::Quarantine, "the event's body is gone, so it can never run; give it up".to_owned())
+    })
+}
+
 fn unreadable(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let reason = case.reason.filter(|reason| UNREADABLE_REASONS.contains(reason));
     let what = reason.map(|reason| reason.to_string());
@@ -151,6 +164,10 @@ fn declined(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 }
 
 fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
+    if let Some(reason @ (Reason::RECEPTOR_DENIED | Reason::RECEPTOR_QUARANTINED)) = case.reason {
+        let why = "a permission check denied this message, and will deny it again until the permission or rule changes";
+        return Some((Verdict::Page, format!("{reason}: {why}")));
+    }
     let status = case.status.filter(|status| matches!(status, 401 | 403 | 407));
     let why = status.map(|status| format!("status {status}"));
     let from_error_text = || case.says(wording::BROKEN).or_else(|| sqlstate(case, &MISSING_STATES));

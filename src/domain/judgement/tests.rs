@@ -386,3 +386,26 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_denied_message_needs_a_person_even_if_its_error_looks_transient() {
+    for reason in [FailureReason::RECEPTOR_DENIED, FailureReason::RECEPTOR_QUARANTINED] {
+        let error = Some("System.TimeoutException: timed out");
+        let case = Case { reason: Some(reason), ..Case::of(error, Instant::NegInfinity) };
+        assert_eq!(first_built_in(&case), (Verdict::Page, "needs-repair".to_owned()), "{reason}");
+    }
+}
+
+#[test]
+fn a_missing_event_body_is_recognized_by_its_text_and_not_by_its_number() {
+    let case = Case::of(Some("EventBodyMissing: event 0190a000"), Instant::NegInfinity);
+    assert_eq!(first_built_in(&case), (Verdict::Quarantine, "event-body-missing".to_owned()));
+    let case =
+        Case { reason: Some(FailureReason::from_i32(30)), ..Case::of(Some("boom"), Instant::NegInfinity) };
+    assert_eq!(first_built_in(&case).1, "unknown");
+}
+
+fn first_built_in(case: &Case<'_>) -> (Verdict, String) {
+    let found = rules::RULES.iter().find_map(|rule| rule.tried(case, Limits::default()).judgement).unwrap();
+    (found.verdict, found.rule)
+}

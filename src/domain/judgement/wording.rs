@@ -15,6 +15,9 @@ pub(super) const DECLINED: &[&str] = &[
 /// The message is too large for its broker, so retrying cannot help.
 pub(super) const TOO_LARGE: &[&str] = &["messagesizeexceeded"];
 
+/// The body of a projection item's event was deleted.
+pub(super) const BODY_MISSING: &[&str] = &["event body missing", "event body is missing"];
+
 /// A queue, permission, certificate or component is missing, forbidden or broken.
 pub(super) const BROKEN: &[&str] = &[
     "messagingentitynotfound",

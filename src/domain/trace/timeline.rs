@@ -5,6 +5,7 @@ use uuid::Uuid;
 use super::MessageTrace;
 use crate::domain::dead_letter::Next;
 use crate::domain::incarnation::Incarnation;
+use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::tables::SourceTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::text::first_line;
@@ -104,14 +105,11 @@ impl MessageTrace {
             );
         }
         if let Some(time) = letter.recovered_at {
-            entries.push(
-                Entry::new(
-                    time,
-                    "recovered",
-                    format!("put back into the work table, recovery {}", letter.recovery_attempts),
-                )
-                .of(id),
-            );
+            let detail = match row.never_ran() {
+                true => NEVER_RAN.to_owned(),
+                false => format!("put back into the work table, recovery {}", letter.recovery_attempts),
+            };
+            entries.push(Entry::new(time, "recovered", detail).of(id));
         }
         let next = letter.next(self.recovery);
         if let Next::Service(at) = next {

@@ -3,6 +3,7 @@
 use super::MessageTrace;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain};
 use crate::domain::dead_letter::Next;
+use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::printed::{Command, command};
 use crate::domain::replay::choice::only_by_service;
 use crate::domain::status::MessageStatus;
@@ -39,7 +40,8 @@ impl MessageTrace {
         let unread = self.unread().map(|what| format!("not known: {what}"));
         let mut next: Vec<String> = work.chain(dead).chain(unread).collect();
         if next.is_empty() {
-            next.push("nothing; it waits nowhere".to_owned());
+            let never_ran = self.dead.iter().any(Incarnation::never_ran);
+            next.push(format!("nothing; {}", if never_ran { NEVER_RAN } else { "it waits nowhere" }));
         }
         next
     }

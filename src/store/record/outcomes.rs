@@ -8,6 +8,7 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
+use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::outcome::{Evidence, Fate, OutcomeEvidence};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tools::instant::Instant;
@@ -44,6 +45,8 @@ struct Item {
     attempts: i32,
     dead_letter_id: Option<Uuid>,
     open: bool,
+    /// Maintenance marked the dead letter as recovered without running it (facts §1.17).
+    never_ran: bool,
     /// The service was asked to put it back.
     handed_over: bool,
     recovery_status: Option<i32>,
@@ -124,13 +127,14 @@ fn item_fate(
     };
     let by_receptor = || handled.contains(&item.message_id).then_some(Evidence::Receptor);
     let asked = match linked_status.filter(|_| item.handed_over) {
+        _ if item.never_ran => Some(false),
         Some(RecoveryStatus::PENDING) => Some(true),
         Some(RecoveryStatus::HELD | RecoveryStatus::GIVEN_UP) => Some(false),
         _ => None,
     };
     let seen = OutcomeEvidence {
         asked,
-        dead: item.dead_letter_id.is_some() && item.open && !recovering,
+        dead: item.dead_letter_id.is_some() && (item.open || item.never_ran) && !recovering,
         is_there: row.as_ref().is_some_and(|row| row.is_there),
         waits: row.as_ref().is_some_and(|row| row.waits),
         // A replay clears the failed bit. Other verbs leave it, so it counts only if the row was claimed since.
@@ -150,7 +154,10 @@ fn item_fate(
         evidence,
         dead_letter_id: item.dead_letter_id,
         incarnations: item.incarnations,
-        error: item.error.or(row.and_then(|row| row.error)),
+        error: item
+            .error
+            .or(row.and_then(|row| row.error))
+            .or_else(|| item.never_ran.then(|| NEVER_RAN.to_owned())),
     }
 }
 

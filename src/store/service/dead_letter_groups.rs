@@ -12,6 +12,7 @@ use super::dead_letters::ERROR_TEXT;
 use super::filters::{self, FilterContext, on_dead_letters};
 use super::judged::{self, Admitted};
 use super::parts::{self, Part};
+use crate::domain::dead_letter::is_build;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::judgement::Verdict;
 use crate::domain::recovery_policy::recoveries;
@@ -32,7 +33,8 @@ pub struct Group {
     pub streams: i64,
     pub oldest: Instant,
     pub newest: Instant,
-    /// The generation in which the error first appeared, ignoring the filter. `None` if that was not looked for.
+    /// The generation in which the error first appeared, ignoring the filter. `None` if that was not looked for
+    /// or is not a build.
     pub new_in: Option<String>,
     /// Whether `new_in` is the latest generation.
     pub is_new: bool,
@@ -170,6 +172,7 @@ pub async fn groups(
         let newest: Option<Generation> = tx.optional("look at the generations", newest).await?;
         newest.map(|row| row.generation)
     } else {
+        generations.retain(|generation, _| is_build(generation));
         generations.into_iter().max_by_key(|(_, first)| *first).map(|(generation, _)| generation)
     };
     let by_number: HashMap<i32, ErrorSignature> =
@@ -188,7 +191,10 @@ pub async fn groups(
     for row in tx.rows::<GroupRow>("group the dead letters", groups).await? {
         (found.group_count, found.total) = (row.groups, row.total);
         let signature = row.number.and_then(|number| by_number.get(&number).copied());
-        let new_in = known.get(&signature).filter(|_| !only_passing).map(|group| group.new_in.clone());
+        let new_in = known
+            .get(&signature)
+            .filter(|group| !only_passing && is_build(&group.new_in))
+            .map(|group| group.new_in.clone());
         found.groups.push(Group {
             signature,
             count: row.count,

@@ -223,6 +223,17 @@ impl FromRow<'_, PgRow> for ResolvedLetter {
     }
 }
 
+/// The ids of those dead letters that maintenance marked as recovered without running them.
+pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Vec<Uuid>> {
+    let recovered = letters.iter().filter(|letter| letter.recovered_at.is_some());
+    let ids: Vec<Uuid> = recovered.map(|letter| letter.dead_letter_id).collect();
+    if ids.is_empty() {
+        return Ok(ids);
+    }
+    tx.ids("read the notes of dead letters", statement(sql!("service/dead_letters/never_ran.sql")).bind(ids))
+        .await
+}
+
 impl FromRow<'_, PgRow> for DeadLetter {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
         Ok(Self {

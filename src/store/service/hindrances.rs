@@ -1,5 +1,5 @@
-//! Causes of delay outside a message's stream: events without a commit sequence, and partitions without an owner (facts
-//! §4). Each query is empty, and so free, if the schema lacks the feature.
+//! Causes of delay outside a message's stream: events without a commit sequence, partitions without an owner, and
+//! instances that claim nothing (facts §4). Each query is empty, and so free, if the schema lacks the feature.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
 use super::work_rows::RowKey;
-use crate::domain::diagnosis::{HeldBack, PartitionOwner, Partitions, RowFacts};
+use crate::domain::diagnosis::{Circumstances, HeldBack, IdleInstance, PartitionOwner, Partitions, RowFacts};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::batch::Inline;
@@ -16,6 +16,10 @@ use crate::store::postgres::read::{Decoded, ReadTx, columns, read};
 
 pub(super) const DOING: &str = "look for what keeps messages waiting";
 
+pub(super) const MAY_CLAIM: &str = "wh_instance_may_claim";
+pub(super) const MAP_IS_VALID: &str = "wh_partition_map_is_valid";
+
+columns!(IdleInstance { instance_id, phase, stage });
 columns!(HeldBack { count, first });
 columns!(Partitions { instance_id, count, first, overdue });
 
@@ -46,6 +50,29 @@ pub(super) fn unstamped(tx: &ReadTx<'_>) -> Inline {
 /// Asks who owns the partitions: [`Partitions`].
 pub(super) fn partitions(tx: &ReadTx<'_>) -> Inline {
     Inline::new(if maps(tx) { sql!("service/streams/partitions.sql") } else { "" })
+}
+
+/// Asks what keeps live instances from claiming work; see [`add_claims`].
+pub(super) fn claims(tx: &ReadTx<'_>) -> [Inline; 2] {
+    let has_map = tx.can_call(MAP_IS_VALID)
+        && tx.can_check("wh_published_partition_assignment")
+        && tx.can_check("wh_settings");
+    [
+        Inline::new(if tx.can_call(MAY_CLAIM) { sql!("service/instances/idle.sql") } else { "" }),
+        Inline::new(if has_map { sql!("service/streams/map_is_valid.sql") } else { "" }),
+    ]
+}
+
+#[derive(FromRow)]
+struct MapRow {
+    valid: bool,
+}
+
+/// Adds the results of [`claims`] to the circumstances.
+pub(super) fn add_claims(around: &mut Circumstances, idle: &[PgRow], map: &[PgRow]) -> Result<()> {
+    around.idle_instances = read(DOING, idle)?;
+    around.partition_map_valid = read::<MapRow>(DOING, map)?.pop().map(|map| map.valid);
+    Ok(())
 }
 
 /// Asks until when outbox messages wait for their events to be stamped; see [`add`].

@@ -17,6 +17,7 @@ pub mod due;
 pub(super) mod filters;
 pub mod find;
 pub mod followers;
+pub mod health;
 pub mod hindrances;
 pub mod incarnations;
 pub mod incident;

@@ -150,6 +150,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
         call(verb, &["append_audit", "append_audit_of_chunk", "leave_undone"]);
     }
     call("read", &ALIVE);
+    call("read", &super::health::FUNCTIONS);
     call(RING, &["ring_doorbells"]);
     call("erase", &["erase_items"]);
     call("prune", &["append_audit", "prune_items"]);

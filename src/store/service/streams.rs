@@ -22,6 +22,7 @@ use sqlx::FromRow;
 use sqlx::postgres::PgRow;
 use uuid::Uuid;
 
+use super::health::{self, Checkup, Extent};
 use super::writes::promotion;
 use super::{hindrances, instances};
 use crate::domain::diagnosis::{Circumstances, Counts, InstanceFacts, Lane, LaneFacts, Promotion, RowFacts};
@@ -47,6 +48,8 @@ pub struct Search {
 pub struct StreamFacts {
     pub resolved: Resolved,
     pub circumstances: Circumstances,
+    /// The problems of this stream, and those of the whole service.
+    pub checkup: Checkup,
     /// The lanes that have rows.
     pub lanes: Vec<LaneFacts>,
     /// What was not searched, as sentences.
@@ -86,25 +89,34 @@ struct FirstBatch {
 /// exceeds its own time limit is reported as a gap rather than an error.
 pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<StreamFacts> {
     // The id is almost always a stream, in which case it needs no resolving.
-    let [known, outbox, inbox, perspective] = ask(tx, id);
-    let asked = [known, outbox, inbox, perspective, instances::ask(tx)];
-    let [known, outbox, inbox, perspective, instances] = tx.batch(LOOKING, asked).await?;
-    let mut look = FirstBatch::read([known, outbox, inbox, perspective])?;
+    let ask_instances = |tx: &ReadTx<'_>| {
+        let [idle, map] = hindrances::claims(tx);
+        [instances::ask(tx), idle, map]
+    };
+    let first =
+        ask(tx, id).into_iter().chain(ask_instances(tx)).chain(health::ask_all(tx, Extent::Stream(id)));
+    tx.foresee(first.collect()).await;
+    let mut look = FirstBatch::read(tx.batch(LOOKING, ask(tx, id)).await?)?;
+    let [instances, idle, map] = tx.batch(LOOKING, ask_instances(tx)).await?;
     let resolved = if look.known.is_stream || !look.lanes.is_empty() {
         Resolved::stream(look.known.dead_letters)
     } else {
         resolve(tx, id).await?
     };
     let subject = resolved.subject(id);
+    let mut extent = Extent::Stream(id);
     if let Subject::Stream(stream) = subject
         && stream != id
     {
-        let asked = ask(tx, stream);
-        look = FirstBatch::read(tx.batch(LOOKING, asked).await?)?;
+        extent = Extent::Stream(stream);
+        tx.foresee(ask(tx, stream).into_iter().chain(health::ask_all(tx, extent)).collect()).await;
+        look = FirstBatch::read(tx.batch(LOOKING, ask(tx, stream)).await?)?;
     }
     let mut circumstances = around(tx, read(instances::DOING, &instances)?);
+    hindrances::add_claims(&mut circumstances, &idle, &map)?;
+    let checkup = health::checkup(tx, extent, &circumstances).await?;
     circumstances.promotion = promotion(tx, look.known.any_dead_letter).await?;
-    let mut examined = StreamFacts { resolved, circumstances, lanes: Vec::new(), gaps: Vec::new() };
+    let mut examined = StreamFacts { resolved, circumstances, checkup, lanes: Vec::new(), gaps: Vec::new() };
     match subject {
         Subject::Message(message) => examine_message(tx, message, &mut examined).await?,
         Subject::Stream(stream) => {
@@ -173,7 +185,7 @@ async fn promotion(tx: &mut ReadTx<'_>, any_dead_letter: bool) -> Result<Promoti
 /// Reads the service-wide facts: instances, rules and stream owners.
 pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     let asked = ask_circumstances(tx);
-    let [instances, holders, starving_rows, unstamped, partitions] =
+    let [instances, holders, starving_rows, unstamped, partitions, idle, map] =
         tx.batch(instances::DOING, asked).await?;
     let mut around = around(tx, read(instances::DOING, &instances)?);
     let holders: Vec<Uuid> = read_ids(HOLDERS, &holders)?;
@@ -181,17 +193,27 @@ pub async fn circumstances(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
     around.starving_rows = read_ids(STARVING, &starving_rows)?;
     around.unstamped = read(hindrances::DOING, &unstamped)?.pop().unwrap_or_default();
     around.partitions = read(hindrances::DOING, &partitions)?;
+    hindrances::add_claims(&mut around, &idle, &map)?;
     Ok(around)
 }
 
+/// Like [`circumstances`], and prefetches a quick search for [`health::checkup`] in the same round trip.
+pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<Circumstances> {
+    tx.foresee(ask_circumstances(tx).into_iter().chain(health::ask_all(tx, Extent::Quick)).collect()).await;
+    circumstances(tx).await
+}
+
 /// The queries behind [`circumstances`], for batching.
-pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Inline; 5] {
+pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Inline; 7] {
+    let [idle, map] = hindrances::claims(tx);
     [
         instances::ask(tx),
         holders(tx),
         starving_rows(tx),
         hindrances::unstamped(tx),
         hindrances::partitions(tx),
+        idle,
+        map,
     ]
 }
 

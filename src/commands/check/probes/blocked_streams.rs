@@ -28,7 +28,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let found = cache.streams(tx).await?;
     let (survey, streams) = (found.survey(), found.survey().streams);
     let value = if survey.partial || streams.more { Value::at_least } else { Value::count };
-    let mut message = survey.sentence(circumstances.any_instance_alive(), SurveyScope::All);
+    let mut message = survey.sentence(circumstances.standstill(), SurveyScope::All);
     if let Some(gap) = found.gaps.first() {
         message = format!("{message} ({gap})");
     }

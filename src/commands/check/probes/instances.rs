@@ -1,4 +1,4 @@
-//! Instances of the service that are alive.
+//! Instances of the service that are alive, and whether any of them may claim work.
 
 use super::{Measure, Probe, Reading, ServiceCache, counted};
 use crate::domain::check::Value;
@@ -8,7 +8,11 @@ use crate::store::service::streams;
 
 pub(in crate::commands::check) const PROBE: Probe = Probe {
     name: "instances",
-    measures: &[Measure::count("instances", "", "1:"), Measure::count("instances-gone", "", "")],
+    measures: &[
+        Measure::count("instances", "", "1:"),
+        Measure::count("instances-gone", "", ""),
+        Measure::count("instances-all-idle", "", "0"),
+    ],
     prefetch: |tx, _| streams::ask_circumstances(tx).into(),
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
@@ -18,11 +22,14 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let count = |live: bool| circumstances.instances.iter().filter(|instance| instance.live == live).count();
     let count = |live: bool| i64::try_from(count(live)).unwrap_or(i64::MAX);
     let (live, gone) = (count(true), count(false));
+    if let Some(problem) = circumstances.all_instances_idle() {
+        return Ok(Reading::of_problem([live, gone, problem.count].map(Value::count), problem));
+    }
     let alive = counted(live, "instance is alive", "instances are alive");
     let mut message = format!("{alive}, {gone} gone");
     for stopped in circumstances.stopped() {
         message = format!("{message}; {stopped}");
     }
-    Ok(Reading::new([Value::count(live), Value::count(gone)], message, "doctor")
+    Ok(Reading::new([live, gone, 0].map(Value::count), message, "doctor")
         .need("no instance is alive, so no message runs", None))
 }

@@ -5,6 +5,7 @@ mod backlog;
 mod blocked_streams;
 mod compensation_failed;
 mod dead_letters;
+mod health;
 mod instances;
 mod interrupted_operations;
 mod invariants;
@@ -19,6 +20,7 @@ use std::pin::Pin;
 
 use super::cache::{CheckOptions, SagaCounts, ServiceCache};
 use crate::domain::check::{Unit, Value};
+use crate::domain::diagnosis::Problem;
 use crate::error::Result;
 use crate::store::service::parts::Part;
 use crate::store::{Inline, ReadTx};
@@ -38,6 +40,12 @@ pub(super) const PROBES: &[Probe] = &[
     invariants::PROBE,
     instances::PROBE,
     audit_chain::PROBE,
+    health::PARTITION_MAP,
+    health::ROLES,
+    health::SCHEDULES,
+    health::EVENT_BODIES,
+    health::REWINDS,
+    health::MAINTENANCE,
 ];
 
 /// The definition of one check.
@@ -103,6 +111,8 @@ pub struct Need {
     pub text: String,
     /// Without the program's name.
     pub command: String,
+    /// What to do, if the command alone doesn't say.
+    pub remedy: Option<String>,
 }
 
 impl Reading {
@@ -115,10 +125,16 @@ impl Reading {
         Self { values: values.into(), message, command: command.into(), need: None }
     }
 
+    fn of_problem(values: impl Into<Vec<Value>>, problem: Problem) -> Self {
+        let remedy = Some(format!("{}. {}.", problem.detail, problem.remedy));
+        let reading = Self::new(values, problem.to_string(), &problem.command);
+        Self { need: Some(Need { text: problem.summary, command: problem.command, remedy }), ..reading }
+    }
+
     /// Sets what needs attention. `command` defaults to the check's own.
     fn need(self, text: impl Into<String>, command: Option<&str>) -> Self {
         let command = command.unwrap_or(&self.command).to_owned();
-        Self { need: Some(Need { text: text.into(), command }), ..self }
+        Self { need: Some(Need { text: text.into(), command, remedy: None }), ..self }
     }
 }
 

@@ -6,7 +6,7 @@ SELECT newest.id
 FROM (
     SELECT DISTINCT ON (d.dead_lettered_by) d.dead_lettered_by AS id, d.generation
     FROM wh_dead_letters AS d
-    WHERE d.dead_lettered_by = ANY ($1)
+    WHERE d.dead_lettered_by = ANY ($1) AND d.generation <> 'whizbang/event-store-copy'
     ORDER BY d.dead_lettered_by, d.dead_lettered_at DESC
 ) AS newest
 WHERE newest.generation <> $2

@@ -5,7 +5,9 @@
 -- $1 since  $2 until  $3 path of the amount in the envelope  $4 path of the currency (null: none)
 WITH messages AS (
     SELECT DISTINCT ON (d.source_id) d.envelope #>> $3::text[] AS amount, d.envelope #>> $4::text[] AS currency,
-           bool_and(d.recovered_at IS NOT NULL OR d.recovery_status = 3) OVER (PARTITION BY d.source_id) AS recovered
+           bool_and((d.recovered_at IS NOT NULL OR d.recovery_status = 3)
+                    AND (d.operator_notes ~ '(?n)^auto-settled by maintenance') IS NOT TRUE)
+               OVER (PARTITION BY d.source_id) AS recovered
     FROM wh_dead_letters AS d
     WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2
     ORDER BY d.source_id, d.dead_lettered_at DESC, d.dead_letter_id DESC

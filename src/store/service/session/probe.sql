@@ -35,6 +35,7 @@ WHERE c.relname = ANY ('{
     wh_schema_migrations, wh_partition_ownership, wh_stream_purge_markers, wh_stream_lifecycle,
     wh_archive_restore_requests, wh_receptor_handled, wh_receptor_handled_coverage, wh_perspective_applied,
     wh_collective_apply_progress,
+    wh_role_assignments, wh_published_partition_assignment,
     operations, items, approvals, findings, repairs, pruned,
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx
 }'::name[])
@@ -45,6 +46,7 @@ SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
        NULL, NULL, NULL
 FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
+    wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
     wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
     erase_items
 }'::name[]);

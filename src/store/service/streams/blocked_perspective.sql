@@ -16,7 +16,7 @@ WITH item AS NOT MATERIALIZED (
            ) AS no_partition
     FROM (
         SELECT w.stream_id, w.perspective_name::text COLLATE "C" AS perspective_name, w.event_work_id, w.event_id,
-               w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.processed_at IS NULL AS open,
+               w.created_at, w.scheduled_for, w.instance_id, w.lease_expiry, w.attempts, w.processed_at IS NULL AS open,
                $14 AND w.partition_number IS NULL AS placeless,
                coalesce(w.scheduled_for > now(), false) AS later,
                w.instance_id IS NOT NULL AND coalesce(w.lease_expiry > now(), false) AS leased
@@ -24,7 +24,9 @@ WITH item AS NOT MATERIALIZED (
         WHERE $8::uuid[] IS NULL OR w.stream_id = ANY ($8)
     ) AS row
 ), held AS NOT MATERIALIZED (
-    SELECT c.stream_id, c.perspective_name
+    SELECT c.stream_id, c.perspective_name,
+           (c.stream_lock_instance_id IS NOT NULL AND c.stream_lock_expiry > now()) IS NOT TRUE
+               AND (least(c.rewind_first_flagged_at, c.rewind_flagged_at) < now() - interval '1 hour') IS TRUE AS overdue
     FROM wh_perspective_cursors AS c
     WHERE c.status & 32 = 32 OR (c.stream_lock_instance_id IS NOT NULL AND c.stream_lock_expiry > now())
 ), candidate AS (
@@ -51,8 +53,14 @@ WITH item AS NOT MATERIALIZED (
         )
     ) AS i
     UNION ALL
+    -- The item is leased repeatedly, because its event has no body (facts §6.37).
+    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, true, false
+    FROM item AS i
+    WHERE $9 AND i.attempts > 1 AND i.open AND NOT i.later AND i.perspective_name <> '__collective__'
+      AND (SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = i.event_id)
+    UNION ALL
     -- The item's cursor is locked or must rewind.
-    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, false, false
+    SELECT i.stream_id, i.perspective_name, i.event_work_id, i.event_id, i.created_at, i.leased, held.overdue, false
     FROM held
     JOIN item AS i ON i.stream_id = held.stream_id AND i.perspective_name = held.perspective_name
     WHERE $9 AND i.open AND NOT i.later

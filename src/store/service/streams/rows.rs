@@ -87,6 +87,7 @@ impl FromRow<'_, PgRow> for RowFacts {
         let work = WorkRow::from_row(row)?;
         let event = match (row.try_get("event_missing")?, row.try_get::<Option<bool>, _>("stamped")?) {
             (true, _) => EventState::Missing,
+            _ if row.try_get("body_missing")? => EventState::BodyMissing,
             (false, Some(false)) => EventState::Unstamped,
             (false, Some(true)) => EventState::Present,
             (false, None) => EventState::None,

@@ -8,7 +8,7 @@ SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_
            WHERE a.assigned_instance_id IS NOT NULL
              AND session.application_name = left('whizbang-' || a.assigned_instance_id, 63)
        ) AS owner_connected,
-       NULL::boolean AS stamped, false AS event_missing, NULL::uuid AS lock_instance_id,
+       NULL::boolean AS stamped, false AS event_missing, false AS body_missing, NULL::uuid AS lock_instance_id,
        NULL::timestamptz AS lock_expiry, NULL::text AS lock_reason, NULL::boolean AS rewinding,
        NULL::timestamptz AS rewind_flagged_at
 FROM (

@@ -10,8 +10,11 @@ SELECT row.*, a.assigned_instance_id AS owner_id, a.lease_expiry AS owner_lease_
              AND session.application_name = left('whizbang-' || a.assigned_instance_id, 63)
        ) AS owner_connected,
        event.stamped, row.event_id IS NOT NULL AND event.stamped IS NULL AS event_missing,
+       row.attempts > 1
+           AND (SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = row.event_id) IS TRUE AS body_missing,
        c.stream_lock_instance_id AS lock_instance_id, c.stream_lock_expiry AS lock_expiry,
-       c.stream_lock_reason::text AS lock_reason, c.status & 32 = 32 AS rewinding, c.rewind_flagged_at
+       c.stream_lock_reason::text AS lock_reason, c.status & 32 = 32 AS rewinding,
+       least(c.rewind_first_flagged_at, c.rewind_flagged_at) AS rewind_flagged_at
 FROM (SELECT 0::bigint AS commit_sequence) AS absent
 CROSS JOIN LATERAL (
     SELECT

@@ -1,0 +1,64 @@
+//! The checks of the service's own health. A check that finds nothing is left out, unless it was requested by name.
+
+use super::{CheckOptions, Measure, Probe, Reading, ServiceCache};
+use crate::domain::check::Value;
+use crate::domain::diagnosis::Topic;
+use crate::error::Result;
+use crate::store::service::health::{self, Extent};
+use crate::store::service::streams;
+use crate::store::{Inline, ReadTx};
+
+/// A macro, because the functions of a [`Probe`] can't capture the topic.
+macro_rules! probe {
+    ($topic:expr, warning: $warning:literal, critical: $critical:literal) => {
+        Probe {
+            name: $topic.name(),
+            measures: &[Measure::count($topic.name(), $warning, $critical)],
+            prefetch: |tx, options| prefetch(tx, options, $topic),
+            run: |tx, cache| Box::pin(run(tx, cache, $topic)),
+        }
+    };
+}
+
+pub(super) const PARTITION_MAP: Probe = probe!(Topic::PartitionMap, warning: "", critical: "0");
+pub(super) const ROLES: Probe = probe!(Topic::Roles, warning: "0", critical: "");
+pub(super) const SCHEDULES: Probe = probe!(Topic::Schedules, warning: "0", critical: "");
+pub(super) const EVENT_BODIES: Probe = probe!(Topic::EventBodies, warning: "0", critical: "");
+pub(super) const REWINDS: Probe = probe!(Topic::Rewinds, warning: "0", critical: "");
+pub(super) const MAINTENANCE: Probe = probe!(Topic::Maintenance, warning: "0", critical: "");
+
+fn extent(options: &CheckOptions) -> Extent {
+    if options.named { Extent::Whole } else { Extent::Quick }
+}
+
+fn prefetch(tx: &ReadTx<'_>, options: &CheckOptions, topic: Topic) -> Vec<Inline> {
+    streams::ask_circumstances(tx).into_iter().chain(health::ask(tx, topic, extent(options))).collect()
+}
+
+async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache, topic: Topic) -> Result<Reading> {
+    let (named, extent) = (cache.options.named, extent(&cache.options));
+    let around = match cache.circumstances(tx).await {
+        // The `instances` check already reports this error.
+        Err(_) if !named => return Ok(Reading::nothing()),
+        around => around?,
+    };
+    let Some(symptoms) = health::symptoms(tx, topic, extent, around).await? else {
+        let skipped =
+            "not checked, because the schema lacks this feature or the role lacks grants".to_owned();
+        return Ok(if named {
+            Reading::new([Value::Unknown], skipped, "doctor")
+        } else {
+            Reading::nothing()
+        });
+    };
+    Ok(match topic.diagnose(&symptoms, around) {
+        Some(problem) => Reading::of_problem([Value::count(problem.count)], problem),
+        None if symptoms.partial => {
+            let (all_clear, name) = (topic.all_clear(), topic.name());
+            let message = format!("{all_clear} in the rows searched (`check {name}` searches all)");
+            Reading::new([Value::count(0)], message, format!("check {name}"))
+        }
+        None if named => Reading::new([Value::count(0)], topic.all_clear().to_owned(), "doctor"),
+        None => Reading::nothing(),
+    })
+}

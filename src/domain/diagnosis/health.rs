@@ -1,0 +1,231 @@
+//! Problems of the service itself, for which no message is at fault. `check`, `overview`, `metrics`, `stream blocked`
+//! and `doctor` all use these descriptions.
+
+use std::fmt;
+
+use uuid::Uuid;
+
+use super::circumstances::{Circumstances, IdleInstance};
+use crate::domain::tools::duration::coarse;
+use crate::domain::tools::instant::Instant;
+
+pub(super) const RESUME_INSTANCE: &str =
+    "Resume an instance or start a new one. If one is stuck in startup, check its log";
+pub(super) const RESTORE_MAP: &str = "Check the log of the instance with the partition-assigner role, or restart an instance to elect a new one";
+pub(super) const FINISH_REWIND: &str = "Check the service's log for errors of this projection. A rebuild is only possible from C#, with the Whizbang library";
+
+/// An aspect of the service's health. Each has its own check.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Topic {
+    PartitionMap,
+    Roles,
+    Schedules,
+    EventBodies,
+    Rewinds,
+    Maintenance,
+}
+
+/// What the database shows about a topic. The details describe the oldest case.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Symptoms {
+    pub count: i64,
+    /// Whether only a part of a large table was searched.
+    pub partial: bool,
+    /// The schedule, projection or table, or all vacant roles separated by commas.
+    pub name: Option<String>,
+    pub since: Option<Instant>,
+    pub stream_id: Option<Uuid>,
+    pub message_id: Option<Uuid>,
+    pub attempts: Option<i32>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Problem {
+    /// The number of affected schedules, roles and so on.
+    pub count: i64,
+    /// A few words for the overview.
+    pub summary: String,
+    pub detail: String,
+    /// Sentences without the last full stop.
+    pub remedy: String,
+    /// The command to start with, without the program name.
+    pub command: String,
+}
+
+impl fmt::Display for Problem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}. {}", self.description(), self.remedy)
+    }
+}
+
+impl Problem {
+    pub fn description(&self) -> String {
+        format!("{}: {}", self.summary, self.detail)
+    }
+}
+
+impl Topic {
+    /// Most urgent first.
+    pub const ALL: [Self; 6] = [
+        Self::PartitionMap,
+        Self::Roles,
+        Self::Schedules,
+        Self::EventBodies,
+        Self::Rewinds,
+        Self::Maintenance,
+    ];
+
+    /// The name of the check, which scripts may rely on.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::PartitionMap => "partition-map",
+            Self::Roles => "roles",
+            Self::Schedules => "schedules",
+            Self::EventBodies => "event-bodies",
+            Self::Rewinds => "rewinds",
+            Self::Maintenance => "maintenance",
+        }
+    }
+
+    /// What to say if there is no problem.
+    pub const fn all_clear(self) -> &'static str {
+        match self {
+            Self::PartitionMap => "no live instance is waiting for a partition map",
+            Self::Roles => "no required role is vacant while instances are alive",
+            Self::Schedules => "no schedule is overdue",
+            Self::EventBodies => "no projection item is missing its event body",
+            Self::Rewinds => "no rewind is overdue",
+            Self::Maintenance => "maintenance is not overdue, or no instance is alive to run it",
+        }
+    }
+
+    /// The problem that the symptoms show, if any.
+    pub fn diagnose(self, symptoms: &Symptoms, around: &Circumstances) -> Option<Problem> {
+        // A stopped service has no map, roles or maintenance. The `instances` check reports that.
+        let needs_instance = matches!(self, Self::PartitionMap | Self::Roles | Self::Maintenance);
+        if symptoms.count == 0 || needs_instance && !around.any_instance_alive() {
+            return None;
+        }
+        let age = symptoms.since.and_then(|since| around.now().since(since));
+        let age = age.map_or_else(|| "an unknown time".to_owned(), coarse);
+        let name = symptoms.name.as_deref().unwrap_or_default();
+        let show_stream = symptoms.stream_id.map_or_else(doctor, |id| format!("stream blocked {id}"));
+        let (summary, detail, remedy, command) = match self {
+            Self::PartitionMap => (
+                "there is no valid partition map".to_owned(),
+                "partition_ownership_mode is 'map', so no instance claims any work".to_owned(),
+                RESTORE_MAP,
+                doctor(),
+            ),
+            Self::Roles => (
+                symptoms.counted("required role is vacant", "required roles are vacant"),
+                format!("{} (for {age})", name.split(',').map(vacancy).collect::<Vec<_>>().join("; ")),
+                "Check the service's log for election errors, or restart an instance to start a new election",
+                doctor(),
+            ),
+            Self::Schedules => (
+                symptoms.counted("schedule is overdue", "schedules are overdue"),
+                format!("'{name}' has been due for {age}"),
+                "Check the service's log for scheduler errors. Older Whizbang libraries never fire a schedule whose stream has no live owner, so an upgrade may be needed",
+                doctor(),
+            ),
+            Self::EventBodies => {
+                let id = symptoms.message_id.unwrap_or_default();
+                let claims = symptoms.attempts.unwrap_or_default();
+                (
+                    symptoms
+                        .counted("projection item has no event body", "projection items have no event body"),
+                    format!("{id} of {name} was claimed {claims} times and can never run"),
+                    "A deleted body can't be restored, so give the item up with `promote --give-up`",
+                    format!("promote {id} --table perspective --give-up"),
+                )
+            }
+            Self::Rewinds => (
+                symptoms.counted("rewind is overdue", "rewinds are overdue"),
+                format!(
+                    "projection {name} has been out of date on stream {} for {age}",
+                    symptoms.stream_id.unwrap_or_default()
+                ),
+                FINISH_REWIND,
+                show_stream,
+            ),
+            Self::Maintenance => (
+                "maintenance has stopped or is behind".to_owned(),
+                format!("{name} has rows that have been due for deletion for {age}"),
+                "Check that maintenance is enabled in the service, and check its log for failed maintenance tasks",
+                doctor(),
+            ),
+        };
+        Some(Problem { count: symptoms.count, summary, detail, remedy: remedy.to_owned(), command })
+    }
+}
+
+impl Symptoms {
+    fn counted(&self, one: &str, many: &str) -> String {
+        let at_least = if self.partial { "at least " } else { "" };
+        format!("{at_least}{} {}", self.count, if self.count == 1 { one } else { many })
+    }
+}
+
+fn doctor() -> String {
+    "doctor".to_owned()
+}
+
+/// The consequence of a vacant role (facts §1.19).
+fn vacancy(role: &str) -> String {
+    let consequence = match role {
+        "maintainer" => "maintenance doesn't run",
+        "commit-stamper" => "projections don't see new events",
+        _ => "the partition map isn't renewed",
+    };
+    format!("without a {role}, {consequence}")
+}
+
+impl Circumstances {
+    /// Why no message is claimed at all, if that is so.
+    pub fn standstill(&self) -> Option<&'static str> {
+        if !self.any_instance_alive() {
+            Some("no instance is alive")
+        } else if self.claiming() == 0 {
+            Some("no instance may claim work")
+        } else {
+            (self.partition_map_valid == Some(false)).then_some("there is no valid partition map")
+        }
+    }
+
+    /// Reports that instances are alive but none may claim work (facts §1.7).
+    pub fn all_instances_idle(&self) -> Option<Problem> {
+        let idle: Vec<String> = self.living().filter_map(|one| self.describe_idle(one.instance_id)).collect();
+        (!idle.is_empty() && self.claiming() == 0).then(|| Problem {
+            count: i64::try_from(idle.len()).unwrap_or(i64::MAX),
+            summary: "no live instance may claim work".to_owned(),
+            detail: idle.join("; "),
+            remedy: RESUME_INSTANCE.to_owned(),
+            command: doctor(),
+        })
+    }
+
+    /// Names the phase and stage of an instance that may not claim work.
+    pub(super) fn describe_idle(&self, id: Uuid) -> Option<String> {
+        let IdleInstance { phase, stage, .. } = self.idle(id)?;
+        let state = [phase.as_ref().map(|phase| format!("phase {phase}")), stage.map(describe_stage)];
+        let state: Vec<String> = state.into_iter().flatten().collect();
+        Some(format!("instance {id} at {} is in {}", self.instance(id)?.host_name, state.join(", ")))
+    }
+}
+
+fn describe_stage(stage: i32) -> String {
+    let name = match stage {
+        10 => "Preflight",
+        20 => "Elect",
+        30 => "Migrate",
+        40 => "Converge",
+        50 => "Coordinate",
+        60 => "Accept commands",
+        70 => "Running",
+        80 => "Draining",
+        90 => "Stopped",
+        _ => "unknown",
+    };
+    format!("startup stage {stage} ({name})")
+}
