@@ -41,7 +41,7 @@ async fn a_message_that_maintenance_settled_does_not_count_as_handled() {
         .expect_status(0);
     let operation: String = db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
     db.execute(SETTLE).await;
-    let outcome = json(&db, &["operation", "outcomes", &operation]);
+    let outcome = json(&db, &["operation", "watch", &operation]);
     assert_eq!(
         (&outcome["summary"]["refused"], &outcome["summary"]["settled"]),
         (&1.into(), &0.into()),

@@ -82,6 +82,9 @@ async fn an_instance_on_standby_does_not_count_as_working() {
     let stuck = lane(&db, stream);
     assert_eq!([&stuck["cause"], &stuck["state"]], ["instance-not-claiming", "stalled"]);
 
+    let message = run(&db, &["message", "show", stuck["message_id"].as_str().unwrap()]);
+    assert!(message.stderr.contains("StandingBy"), "{message:#?}");
+
     let working = db.insert(Row::live_instance()).await;
     assert_ok(&db, "instances");
     assert_eq!(lane(&db, stream)["why"], format!("{working} may take it"));

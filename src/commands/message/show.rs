@@ -153,7 +153,8 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
     if in_inbox {
         notes.extend(around.starved(Some(service)));
     }
-    if grouped || around.unstamped.first.is_some() || !around.partitions.is_empty() {
+    let claims_stopped = !around.idle_instances.is_empty() || around.partition_map_valid == Some(false);
+    if grouped || claims_stopped || around.unstamped.first.is_some() || !around.partitions.is_empty() {
         let ids: Vec<Uuid> = waiting.iter().map(|row| row.message_id).collect();
         let rows = streams::surrounded(tx, &ids, None).await?;
         notes.extend(rows.into_iter().filter_map(|(_, row)| around.held_up(&row.read()?)));

@@ -51,6 +51,7 @@ impl Circumstances {
             cause,
             Cause::AwaitsSequence { .. }
                 | Cause::Coalescing(_)
+                | Cause::Unclaimed(Unclaimed::AllIdle | Unclaimed::OwnerIdle { .. } | Unclaimed::NoValidMap)
                 | Cause::Unclaimed(Unclaimed::NoPartitionOwner { .. } | Unclaimed::HandoverOverdue { .. })
         );
         let (id, now) = (facts.row.message_id, self.now());

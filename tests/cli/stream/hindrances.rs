@@ -78,6 +78,8 @@ async fn partitions_without_a_live_owner_are_named() {
     let live = db.insert(Row::live_instance()).await;
     db.execute(&format!(
         "INSERT INTO orders_svc.wh_partition_ownership VALUES (1, '{live}', 1);
+         INSERT INTO orders_svc.wh_published_partition_assignment
+             VALUES (true, 'partition-assigner', 1, 1, '{live}', ARRAY['{live}'::uuid], now(), '1h', now() + '1h');
          INSERT INTO orders_svc.wh_settings (setting_key, setting_value, value_type)
              VALUES ('partition_ownership_mode', 'map', 'string')"
     ))
