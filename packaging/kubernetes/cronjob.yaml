@@ -29,7 +29,7 @@ spec:
               type: RuntimeDefault
           containers:
             - name: whizbang
-              image: registry.example/whizbang:0.1.0
+              image: registry.example/whizbang:0.2.0
               args: [check, --timeout, 1m]
               env:
                 - name: WHIZBANG_DATABASE_URL
