@@ -15,6 +15,7 @@ use uuid::Uuid;
 use crate::changes::work::line::Lines;
 use crate::changes::work::retention::Renewals;
 use crate::changes::{Locks, Subject, done, moved};
+use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
 use crate::domain::other_id::{OtherId, nowhere};
 use crate::domain::printed::command;
@@ -382,6 +383,8 @@ pub async fn reschedule(
             let scheduled_for = schedule(row);
             let notified = notified.get(&row.table).filter(|_| is_due(scheduled_for, now));
             let mut after = given(row);
+            after["scheduled_for_before"] = json!(row.scheduled_for);
+            after["at_cap_before"] = json!(row.is_at_cap(DEFAULT_MAX_ATTEMPTS));
             after["at_most_once"] = json!(row.at_most_once.is_some());
             done(item, with_notified(&item.effect, notified), after)
         }

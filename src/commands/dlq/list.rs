@@ -210,7 +210,7 @@ pub static KIND: Kind<InService<ListedLetter>> = Kind {
             .shows(|row| row.letter.recovery_status.to_string().into()),
         Column::new(
             "next",
-            "what happens next: service (recovers it by itself), held, held-until-deploy, held-until-campaign, interrupted (its recovery began and did not end), given-up, done or unknown",
+            "what happens next: service (recovers it by itself), held, held-until-deploy, held-until-campaign, in-queue (requeued and waiting to run), interrupted (its recovery began and did not end), given-up, done or unknown",
         )
         .spare_last()
         .shows(|row| next_cell(row.next)),

@@ -1,6 +1,8 @@
 //! The command that is printed to take a change back works as it is pasted.
 
-use super::{change, state, text};
+use serde_json::{Value, json};
+
+use super::{change, item, state, text};
 use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
@@ -10,6 +12,7 @@ use crate::support::row::Row;
 on_every_era_and_e!(
     undo_changes_only_the_original_table_if_an_id_is_in_two,
     the_undo_command_names_the_service,
+    the_result_has_the_previous_schedule_and_cap_and_can_be_undone,
     the_undo_command_repeats_the_url_without_its_password,
 );
 
@@ -35,6 +38,23 @@ async fn undo_changes_only_the_original_table_if_an_id_is_in_two(db: TestDatabas
         0
     );
     assert_eq!(state(&db, WorkTable::Inbox, id, "message_id").await, Some(text(id)));
+}
+
+async fn the_result_has_the_previous_schedule_and_cap_and_can_be_undone(db: TestDatabase) {
+    let cases: [(&[&str], Row, Value, bool); 4] = [
+        (&["park"], Row::outbox(), Value::Null, false),
+        (&["unpark"], Row::outbox().parked(), json!("infinity"), false),
+        (&["retry"], Row::outbox().parked(), json!("infinity"), false),
+        (&["retry", "--reset-attempts"], Row::inbox().attempts(10).parked(), json!("infinity"), true),
+    ];
+    for (verb, row, scheduled_for, at_cap) in cases {
+        let id = text(db.insert(row).await);
+        let output = change(&db, 0, &[verb, &[&id]].concat());
+        let after = &item(&output)["after"];
+        assert_eq!(after.get("scheduled_for_before"), Some(&scheduled_for), "{verb:?}");
+        assert_eq!(after["at_cap_before"], at_cap, "{verb:?}");
+        assert_eq!(item(&change(&db, 0, &output.way_back()))["result"], "done", "{verb:?}");
+    }
 }
 
 async fn the_undo_command_names_the_service(db: TestDatabase) {
