@@ -1,4 +1,5 @@
-# A tag such as v0.1.0 builds the packages, tests each on the system that built it, and publishes them.
+# A tag such as v0.2.0 runs all checks, builds the packages, tests each on the system that built it,
+# and publishes them.
 name: release
 
 on:
@@ -8,16 +9,42 @@ on:
 permissions: {}
 
 jobs:
+  ci:
+    uses: ./.github/workflows/ci.yml
+    permissions:
+      contents: read
+
   build:
+    needs: ci
     strategy:
       matrix:
-        # Build on the oldest Ubuntu, so that the program also runs with an older C library.
-        runner: [ubuntu-22.04, ubuntu-22.04-arm, macos-15, macos-15-intel]
+        # A program needs the glibc that it was linked against, or a newer one. Building in Ubuntu 22.04 keeps that
+        # at 2.35 whatever the runner has. macOS builds run without a container.
+        include:
+          - { runner: ubuntu-24.04, container: "ubuntu:22.04" }
+          - { runner: ubuntu-24.04-arm, container: "ubuntu:22.04" }
+          - { runner: macos-15, container: "" }
+          - { runner: macos-15-intel, container: "" }
     runs-on: ${{ matrix.runner }}
+    container: ${{ matrix.container }}
     timeout-minutes: 60
     permissions:
       contents: read
     steps:
+      - name: Install the build tools, rustup and PostgreSQL
+        if: runner.os == 'Linux'
+        env:
+          DEBIAN_FRONTEND: noninteractive
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends build-essential ca-certificates curl git postgresql
+          curl --proto '=https' --tlsv1.2 -sSf -o rustup-init.sh https://sh.rustup.rs
+          sh rustup-init.sh -y --default-toolchain none --no-modify-path
+          rm rustup-init.sh
+          echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
+      - name: Install PostgreSQL
+        if: runner.os == 'macOS'
+        run: brew install postgresql@17
       - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
         with:
           persist-credentials: false
@@ -30,14 +57,6 @@ jobs:
       - name: Install cargo-deb
         if: runner.os == 'Linux'
         run: cargo install cargo-deb --version 3.8.0 --locked
-      - name: Install PostgreSQL for the demo
-        run: |
-          if [ "$RUNNER_OS" = macOS ]; then
-            brew install postgresql@17
-          else
-            sudo apt-get update
-            sudo apt-get install -y --no-install-recommends postgresql
-          fi
       - name: Build the packages
         run: packaging/build
       - name: Try the packages
