@@ -43,15 +43,10 @@ pub mod testing {
     pub use crate::settings::{SettingsFlags, VARIABLES, resolve};
     pub use crate::store::record::approvals::Decision;
     pub use crate::store::record::bulk::Attribution;
+    pub use crate::store::service::capabilities::Capabilities;
     pub use crate::store::service::whizbang_schema;
-    pub use crate::store::{AuditedTx, Limits, ReadTx, Request, Store};
+    pub use crate::store::{AuditedTx, Limits, Query, ReadTx, Request, Store};
     pub use crate::view::{Column, Outline, fields_markdown};
-
-    /// Fits a statement to a schema, as a transaction does.
-    pub mod shapes {
-        pub use crate::store::service::capabilities::Capabilities;
-        pub use crate::store::service::shapes::fit;
-    }
 
     /// The scripts for shells.
     pub mod completions {

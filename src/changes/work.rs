@@ -122,6 +122,7 @@ pub async fn find(
     guards: &Guards,
     action: Action,
 ) -> Result<Vec<Planned<WorkRow>>> {
+    tx.foresee(vec![work_rows::ask(ids), instances::ask(tx)]).await;
     let mut found = by_id(tx, ids, guards).await?;
     let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !found.contains_key(id)).collect();
     let dead = if missing.is_empty() || !tx.capabilities().dead_letters() {

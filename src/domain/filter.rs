@@ -143,16 +143,6 @@ pub struct WorkFilter {
     pub failed_only: bool,
 }
 
-impl WorkFilter {
-    /// The minimum attempts, if that is the only condition that the database can check.
-    pub fn least_attempts_alone(&self) -> Option<i32> {
-        let attempts = self.messages.attempts;
-        let others = MessageFilter { attempts: Attempts::default(), ..self.messages.clone() };
-        let own = self.tables.is_empty() && self.handlers.is_empty() && !self.failed_only;
-        attempts.least.filter(|_| attempts.most.is_none() && own && !others.narrows())
-    }
-}
-
 /// Inclusive bounds on the number of attempts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Attempts {

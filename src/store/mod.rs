@@ -6,18 +6,27 @@
 //!
 //! # Writing a statement
 //!
-//! Each statement is a file, `<room>/<subject>/<query>.sql`, in the room that sends it. Its text is fixed: user input is always a parameter. It is written
-//! for the newest schema of the service, and `service/shapes.rs` makes older schemas look like the newest.
+//! Declare it once with `queries!`, in the module that sends it. Write up to five lines in place, and anything longer in
+//! a file, `<room>/<subject>/<query>.sql`. A test prepares every declared query on every schema that has what it needs.
 //!
-//! A test prepares every statement on every schema that has what the statement needs. It reads that from the first lines of the file:
+//! ```text
+//! queries! {
+//!     // $1 streams
+//!     PURGED = ["SELECT .. WHERE stream_id = ANY ($1)"], needs: ["wh_stream_purge_markers"];
+//!     LIST = [PASSING, sql!("service/dead_letters/list.sql")], needs: ["wh_dead_letters"];
+//!     REMOVE = ["DELETE FROM {table} .."], tables: ["wh_outbox", "wh_inbox"];
+//! }
 //!
-//! | line | meaning |
-//! |---|---|
-//! | `-- needs: wh_inbox_state, wh_outbox.flags` | tables and columns without which the statement cannot run |
-//! | `-- with: FILE` | follows that file, which begins with `WITH`; this one then begins with a comma |
-//! | `-- around: FILE` | is embedded in that file |
-//! | `-- then: FILE` | that file follows, such as `service/writes/rows/give.sql`, which changes the rows that this one has found |
-//! | `-- where more is asked:` .. `-- end` | the lines in between are left out for a first page without filters |
+//! tx.rows("look for purged streams", statement(PURGED).bind(streams)).await
+//! ```
+//!
+//! The parts are joined; shared ones are in `service/fragments.rs`. `needs` lists what only some schemas have, and `tables` what
+//! `{table}` can stand for (see `service/columns.rs`). Values are always parameters.
+//!
+//! A statement whose arguments are all ids, numbers, times or `&'static str` takes one round trip, which `tx.batch` and `tx.foresee`
+//! share among several. Any `String` or JSON, or a long array, makes it two. Pass the service's name as `tx.service()`.
+//!
+//! Write for the newest schema of the service. `service/shapes.rs` makes older schemas look like the newest.
 //!
 //! Only `service/shapes.rs` knows how the work tables differ between schemas. Read its shapes, each with an alias:
 //!
@@ -26,6 +35,8 @@
 //! | `outbox_rows`, `perspective_rows` | those of the table; `tries` is the count that decides a projection item's death |
 //! | `inbox_rows` | messages with their work state, and `state_missing`; `inbox_states` has only the state |
 //! | `stateful_inbox`, `stateless_inbox` | the two kinds of `inbox_rows` in a split inbox, where plans need them apart |
+//! | `outbox_part`, `dead_letters_part` | those of the table up to the statement's cut, if it has one (`service/parts.rs`) |
+//! | `recorded_items`, `recorded_operations` | our own record, or no rows before `migrate run` |
 //! | `work` | the state of all three tables |
 //! | `events` | stored events with their bodies; `event_rows` does not look for the bodies |
 //! | `any_dead_letters` | the dead letters, or no rows if the service keeps none |
@@ -36,32 +47,46 @@
 //!
 //! In other tables, a column that some schemas lack is named without its table, inside of
 //! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column, the name resolves to the
-//! outer null. A table that some schemas lack needs a file of its own.
+//! outer null. A table that some schemas lack needs a query of its own.
 //!
 //! The server plans each statement with its values. A `CASE` on a parameter therefore costs nothing and keeps the index, in a
-//! condition as well as in `ORDER BY`, so a variant of a statement needs no second file.
+//! condition as well as in `ORDER BY`, so a variant of a statement needs no second query.
 //!
 //! The tables of a service in trouble are large, and their statistics may be old. A statement that runs often must not read one of
 //! them from end to end: ask for a value by a subquery rather than by `EXISTS`, give both ends of a range rather than a limit, and
 //! write `OFFSET 0` where the planner would otherwise begin at the wrong end. `tests/store/plans.rs` checks the plans.
 //! A report that has to scan can stop early in a very large table: see `service/parts.rs`.
 
-/// The text of a statement, by its path below `src/store`.
+/// The text of a file, by its path below `src/store`.
 macro_rules! sql {
     ($file:literal) => {
         include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/src/store/", $file))
     };
 }
 
+/// Declares [`Query`] constants, and registers them for the tests.
+macro_rules! queries {
+    ($($vis:vis $name:ident = $parts:expr $(, needs: [$($need:expr),+])? $(, tables: [$($table:expr),+])?;)+) => {$(
+        $vis const $name: $crate::store::Query = $crate::store::Query {
+            name: concat!(module_path!(), "::", stringify!($name)),
+            parts: &$parts,
+            needs: &[$($($need),+)?],
+            tables: &[$($($table),+)?],
+        };
+        inventory::submit!($name);
+    )+};
+}
+
 pub mod postgres;
 pub mod record;
 pub mod service;
 
-pub use postgres::batch::Inline;
 pub use postgres::cancel::cancel;
 pub use postgres::change::{AuditedTx, Mode, Request};
 pub use postgres::depth::Depth;
 pub use postgres::progress::{Backend, Phase, Progress, Unfinished};
+pub use postgres::query::Query;
 pub use postgres::read::{Decoded, ReadTx, Unreadable};
 pub use postgres::session::{Limits, Store};
+pub use postgres::statement::Statement;
 pub use record::audited::{Begun, Next, Settled};

@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use whizbang::testing::Query;
+
 /// The other modules that each module may use, lowest layer first. Every module may use `error`.
 const MAY_KNOW: [(&str, &[&str]); 18] = [
     ("domain", &[]),
@@ -165,19 +167,18 @@ const CHANGES: [&str; 4] = [
     "service/writes/rows/give.sql",
     "service/writes/rows/put_in.sql",
     "service/writes/rows/put_in_inbox.sql",
-    "service/writes/rows/remove.sql",
+    "service/writes/rows::REMOVE",
 ];
 
 /// The only statements that lock rows in the service's tables. Locking needs the same privileges as changing.
 const LOCKS: [&str; 3] =
-    ["service/writes/replay/lock.sql", "service/writes/rows/lock.sql", "service/writes/rows/lock_inbox.sql"];
+    ["service/writes/replay/lock.sql", "service/writes/rows/lock_inbox.sql", "service/writes/rows::LOCK"];
 
 /// These statements use only ids and values, and none of our records. That way they could become functions in our
 /// schema, for a role that may not change the tables itself. The same rule applies to statements that call a function
 /// of the service that changes rows.
 #[test]
 fn only_listed_statements_change_or_lock_rows_of_the_service() {
-    let sources = sources();
     let (mut found, mut locks) = (Vec::new(), Vec::new());
     for (name, text) in statements() {
         let (changes, locks_some) = (!changed_tables(&text).is_empty(), locks_rows(&text));
@@ -185,8 +186,8 @@ fn only_listed_statements_change_or_lock_rows_of_the_service() {
             continue;
         }
         assert!(!text.contains("whizbang_operator"), "{name} goes by records of ours");
-        for source in sources.iter().filter(|source| source.code.contains(&format!("{name}\""))) {
-            assert!(source.name.starts_with("store/service/writes/"), "{} uses {name}", source.name);
+        for query in Query::all().iter().filter(|query| query.parts.contains(&text.as_str())) {
+            assert!(query.name.contains("::service::writes::"), "{} uses {name}", query.name);
         }
         if locks_some {
             locks.push(name);
@@ -212,8 +213,8 @@ const ON_THE_REAL_WORK_TABLES: [&str; 7] = [
     "service/writes/compared/inbox_split.sql",
     "service/writes/rows/lock_inbox.sql",
     "service/writes/rows/put_in_inbox.sql",
-    "service/writes/trial/look.sql",
-    "service/writes/trial/row.sql",
+    "service/writes/trial::LOOK",
+    "service/writes/trial::ROW",
     "service/writes/work_rows/states.sql",
 ];
 
@@ -244,13 +245,24 @@ fn our_record_is_written_from_its_own_room() {
     assert_eq!(outside, ["service/writes/bulk/reserve.sql", "service/writes/bulk/unreserve.sql"]);
 }
 
-/// Each `.sql` file of the store with its text, in the order of their names.
+/// Each `.sql` file of the store, and each part that a query has in place, with its text. Sorted by name.
 fn statements() -> Vec<(String, String)> {
     let folder = root().join("store");
     let named = |file: PathBuf| {
         (file.strip_prefix(&folder).unwrap().to_str().unwrap().to_owned(), fs::read_to_string(&file).unwrap())
     };
-    files(&folder, "sql").into_iter().map(named).collect()
+    let mut statements: Vec<(String, String)> = files(&folder, "sql").into_iter().map(named).collect();
+    let in_files: BTreeSet<String> = statements.iter().map(|(_, text)| text.clone()).collect();
+    for query in Query::all() {
+        let (module, constant) =
+            query.name.trim_start_matches("whizbang::store::").rsplit_once("::").unwrap();
+        let name = format!("{}::{constant}", module.replace("::", "/"));
+        let in_place: BTreeSet<&str> =
+            query.parts.iter().copied().filter(|part| !in_files.contains(*part)).collect();
+        statements.extend(in_place.into_iter().map(|part| (name.clone(), part.to_owned())));
+    }
+    statements.sort();
+    statements
 }
 
 /// The service's tables that a statement changes. The placeholder `{table}` counts as one.
@@ -303,7 +315,7 @@ fn only_the_terminal_layer_prints() {
 }
 
 #[test]
-fn sql_is_kept_in_sql_files() {
+fn sql_is_written_only_in_declarations() {
     // Advice and scripts for a DBA are printed, never run.
     let printed =
         ["store/record/migrate/plan", "store/service/privileges", "commands/doctor/", "domain/index_advice"];
@@ -320,9 +332,17 @@ fn sql_is_kept_in_sql_files() {
     ];
     for source in sources() {
         let tests = source.code.find("#[cfg(test)]").unwrap_or(source.code.len());
-        // This fragment only joins SQL files into one statement, so it does not count.
-        let code = &source.code[..tests].replace("\"WITH known AS (\"", "");
-        if source.module() == "demo" || printed.iter().any(|name| source.name.starts_with(name)) {
+        let code = &source.code[..tests];
+        let declared = code
+            .split_once("\nqueries! {")
+            .and_then(|(before, rest)| Some((before, rest.split_once("\n}")?.1)));
+        let code = declared.map_or_else(|| code.to_owned(), |(before, after)| [before, after].concat());
+        assert!(declared.is_none() || source.module() == "store", "{} declares queries", source.name);
+        let defines_shapes = source.name == "store/service/shapes";
+        if source.module() == "demo"
+            || defines_shapes
+            || printed.iter().any(|name| source.name.starts_with(name))
+        {
             continue;
         }
         for start in starts {
@@ -334,7 +354,7 @@ fn sql_is_kept_in_sql_files() {
 }
 
 #[test]
-fn every_sql_file_is_used_and_says_what_it_needs() {
+fn every_sql_file_is_used_and_says_what_it_is_for() {
     let code: String = sources().into_iter().map(|source| source.code).collect();
     let mut wrong = Vec::new();
     let sql = root().join("store");
@@ -349,16 +369,21 @@ fn every_sql_file_is_used_and_says_what_it_needs() {
         if comments == 0 && text.lines().count() > 1 {
             wrong.push(format!("{name} does not say what it is for"));
         }
-        let needs = text.lines().find_map(|line| line.strip_prefix("-- needs: ")).unwrap_or_default();
-        let needs: BTreeSet<&str> = needs
-            .split(", ")
-            .map(|need| need.split('.').find(|part| *part != "public").unwrap_or(need))
-            .collect();
-        for table in tables_of(text).iter().filter(|table| !needs.contains(table.as_str())) {
-            wrong.push(format!("{name} needs {table} and does not say so"));
-        }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// Registering a query counts as a use, so the compiler can't report unused ones.
+#[test]
+fn every_query_is_sent() {
+    let sources = sources();
+    for query in Query::all() {
+        let (module, constant) = query.name.trim_start_matches("whizbang::").rsplit_once("::").unwrap();
+        let source = sources.iter().find(|source| source.name == module.replace("::", "/")).unwrap();
+        let words = source.code.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
+        let imported = sources.iter().any(|other| other.code.contains(&format!("::{constant};")));
+        assert!(imported || words.filter(|word| *word == constant).count() > 1, "{}", query.name);
+    }
 }
 
 /// The names after FROM, JOIN, INTO and UPDATE that are tables of the service or our own.

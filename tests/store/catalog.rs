@@ -1,14 +1,14 @@
-//! The statements against the catalogs: every .sql file is prepared on every era that has what it needs, and each
-//! fixture has the tables, triggers and functions that the real schema of its era had (tests/fixtures/catalogs).
+//! The statements against the catalogs: every declared query is prepared on every era that has what it needs, and
+//! each fixture has the tables, triggers and functions that the real schema of its era had (tests/fixtures/catalogs).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 use sqlx::{AssertSqlSafe, Executor, FromRow, PgConnection, SqlSafeStr};
 use uuid::Uuid;
-use whizbang::testing::shapes::{Capabilities, fit};
+use whizbang::testing::{Capabilities, Query};
 
 use crate::approvals::store;
 use crate::support::database::{SCHEMA, TestDatabase};
@@ -37,112 +37,24 @@ fn files(folder: &Path, kind: &str) -> Vec<PathBuf> {
     found
 }
 
-fn statements() -> Vec<(String, String)> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store");
-    let name = |path: &Path| path.strip_prefix(&root).unwrap().to_str().unwrap().to_owned();
-    files(&root, "sql").iter().map(|path| (name(path), fs::read_to_string(path).unwrap())).collect()
+/// The declared query whose name ends like this, such as `dead_letters::LIST`.
+pub fn query(name: &str) -> Query {
+    let found: Vec<Query> =
+        Query::all().into_iter().filter(|query| query.name.ends_with(&format!("::{name}"))).collect();
+    assert_eq!(found.len(), 1, "{name}");
+    found[0]
 }
 
-/// A statement as it is sent, with the table that its marks stand for.
-struct SentStatement {
-    name: String,
-    text: String,
-    table: Option<String>,
-}
-
-/// Assembles the statements as the program sends them.
-///
-/// `with:` puts a file after each file that it names. `around:` names its wrapper. `then:` names what follows it, on
-/// the named table or on each of the statement's tables. A file that others name is not a statement by itself.
-fn sent() -> Vec<SentStatement> {
-    let files: BTreeMap<String, String> = statements().into_iter().collect();
-    let named = |text| {
-        let parts = ["-- with:", "-- around:", "-- then:"].map(|label| header(text, label));
-        parts.concat().into_iter().map(|part| part.split_once(" on ").map_or(part, |(part, _)| part))
+/// Each query with each of its tables, if it has any.
+fn queries_on_tables() -> Vec<(Query, Option<&'static str>)> {
+    let on_tables = |query: Query| match query.tables {
+        [] => vec![(query, None)],
+        tables => tables.iter().map(|table| (query, Some(*table))).collect(),
     };
-    let parts: BTreeSet<&str> = files
-        .values()
-        .flat_map(|text| named(text.as_str()))
-        .flat_map(|part| files.keys().filter(|file| names(part, file)).map(String::as_str))
-        .collect();
-    let whole = files.keys().filter(|name| !parts.contains(name.as_str()));
-    whole.flat_map(|name| forms(&files, name)).flat_map(|form| on_tables(&files, form)).collect()
+    Query::all().into_iter().flat_map(on_tables).collect()
 }
 
-/// A statement for each of the tables that it is for.
-fn on_tables(files: &BTreeMap<String, String>, (name, text): (String, String)) -> Vec<SentStatement> {
-    let then = header(&text, "-- then:");
-    let mut sent = Vec::new();
-    for next in &then {
-        let (next, on) = next.split_once(" on ").map_or((*next, None), |(next, on)| (next, Some(on)));
-        let tables = header(&files[next], "-- tables:");
-        sent.extend(tables.into_iter().filter(|table| on.is_none_or(|on| on == *table)).map(|table| {
-            SentStatement {
-                name: format!("{name} then {next} on {table}"),
-                text: format!("{}{text}{}", needs(&[&text, &files[next]]), files[next]),
-                table: Some(table.to_owned()),
-            }
-        }));
-    }
-    let tables = header(&text, "-- tables:");
-    if then.is_empty() && tables.is_empty() {
-        sent.push(SentStatement { name: name.clone(), text: text.clone(), table: None });
-    } else if then.is_empty() {
-        let on = |table: &&str| SentStatement {
-            name: name.clone(),
-            text: text.clone(),
-            table: Some((*table).to_owned()),
-        };
-        sent.extend(tables.iter().map(on));
-    }
-    sent
-}
-
-/// Combines a file with each of its prefixes, recursively. It inherits their needs.
-fn forms(files: &BTreeMap<String, String>, name: &str) -> Vec<(String, String)> {
-    let text = &files[name];
-    let with = header(text, "-- with:");
-    if with.is_empty() {
-        return vec![(name.to_owned(), text.clone())];
-    }
-    let (begin, end) = match header(text, "-- around:").first() {
-        Some(around) => (format!("{}(", files[*around]), ")) AS c"),
-        None => (String::new(), ""),
-    };
-    let mut sent = Vec::new();
-    for pattern in with {
-        let first: Vec<_> = files.keys().filter(|file| names(pattern, file)).collect();
-        assert!(!first.is_empty(), "{name} follows {pattern}, which is not there");
-        for (first, before) in first.into_iter().flat_map(|first| forms(files, first)) {
-            let whole = format!("{}{begin}{before}{text}{end}", needs(&[text, &before]));
-            if first.ends_with("passing_inbox.sql") {
-                // `on_work_rows` sends it once for each kind of row in a split inbox.
-                for shape in ["stateful_inbox", "stateless_inbox"] {
-                    let split = whole.replacen("-- needs: ", "-- needs: wh_inbox_state, ", 1);
-                    sent.push((format!("{name} on {shape}"), split.replace("inbox_rows", shape)));
-                }
-            }
-            sent.push((format!("{name} with {first}"), whole));
-        }
-    }
-    sent
-}
-
-/// The needs of all these texts, as a header.
-fn needs(texts: &[&str]) -> String {
-    let needs: Vec<&str> = texts.iter().flat_map(|text| header(text, "-- needs:")).collect();
-    format!("-- needs: {}\n", needs.join(", "))
-}
-
-/// Whether `name`, which may contain a `*`, matches the file.
-fn names(name: &str, file: &str) -> bool {
-    match name.split_once('*') {
-        Some((begin, end)) => file.starts_with(begin) && file.ends_with(end),
-        None => name == file,
-    }
-}
-
-/// Splits a file into statements, keeping function bodies intact.
+/// Splits SQL into statements, keeping function bodies intact.
 fn single_statements(text: &str) -> Vec<String> {
     if text.contains("$$") {
         return vec![text.to_owned()];
@@ -151,12 +63,6 @@ fn single_statements(text: &str) -> Vec<String> {
     let statements = code.join("\n");
     let statements = statements.split(';').filter(|statement| !statement.trim().is_empty());
     statements.map(str::to_owned).collect()
-}
-
-fn header<'t>(text: &'t str, label: &str) -> Vec<&'t str> {
-    let line = text.lines().find_map(|line| line.strip_prefix(label));
-    let list = line.into_iter().flat_map(|list| list.split(','));
-    list.map(str::trim).filter(|name| !name.is_empty()).collect()
 }
 
 /// What a database has: `table`, `table.column`, `function name`, `public.table`, `whizbang_operator`.
@@ -180,116 +86,96 @@ pub async fn probed(db: &TestDatabase) -> Capabilities {
     store(&db.url()).read(async |tx| Ok(tx.capabilities().clone())).await.unwrap()
 }
 
-/// The statement with its marks filled as the program does it where all columns of the table are written.
-fn written(statement: &SentStatement, has: &BTreeSet<String>) -> String {
-    let Some(table) = &statement.table else { return statement.text.clone() };
-    let columns = |table: &str| -> Vec<String> {
-        let columns = has.iter().filter_map(|name| name.strip_prefix(&format!("{table}.")));
-        columns.map(str::to_owned).collect()
-    };
-    let list = |table: &str, write: fn(&String) -> String| {
-        columns(table).iter().map(write).collect::<Vec<_>>().join(", ")
-    };
-    let value = |column: &String| format!("new.{column}");
-    let change = |column: &String| format!("{column} = new.{column}");
-    let keys = ["event_work_id", "dead_letter_id", "message_id"];
-    let key = keys.into_iter().find(|key| has.contains(&format!("{table}.{key}"))).unwrap_or_default();
-    [
-        ("{table}", table.clone()),
-        ("{key}", key.to_owned()),
-        ("{order}", format!("w.{key}")),
-        ("{held}", "SKIP LOCKED".to_owned()),
-        ("{columns}", list(table, String::clone)),
-        ("{values}", list(table, value)),
-        ("{changes}", list(table, change)),
-        ("{state_columns}", list("wh_inbox_state", String::clone)),
-        ("{state_values}", list("wh_inbox_state", value)),
-    ]
-    .iter()
-    .fold(statement.text.clone(), |text, (mark, filled)| text.replace(mark, filled))
-}
-
-#[tokio::test]
-async fn every_statement_prepares_on_every_era_that_has_what_it_needs() {
-    let statements = sent();
-    assert!(statements.len() > 30);
-    let mut prepared: BTreeMap<&str, usize> = BTreeMap::new();
-    let mut wrong = Vec::new();
-    for era in [Era::A, Era::B, Era::C, Era::D, Era::E, Era::EPlus] {
-        let db = TestDatabase::new(era).await;
-        if era == Era::C {
-            db.execute(&format!(
-                "CREATE FUNCTION {SCHEMA}.wh_instance_is_live(uuid) RETURNS boolean LANGUAGE sql AS 'SELECT true'"
-            ))
-            .await;
+/// Prepares each query whose needs the database meets, in all of its forms. Returns those queries, or panics.
+async fn prepare_all(db: &TestDatabase) -> BTreeSet<(&'static str, Option<&'static str>)> {
+    let has = capabilities(db).await;
+    let schema = probed(db).await;
+    let unmigrated = Capabilities { operator_schema: false, ..schema.clone() };
+    let mut connection = db.connect().await;
+    let path = if db.era() == Era::B { format!("{SCHEMA}, public") } else { SCHEMA.to_owned() };
+    connection.execute(AssertSqlSafe(format!("SET search_path = pg_catalog, {path}"))).await.unwrap();
+    let (mut prepared, mut wrong) = (BTreeSet::new(), Vec::new());
+    for (query, table) in queries_on_tables() {
+        if !query.needs.iter().chain(&table).all(|need| has.contains(*need)) {
+            continue;
         }
-        let has = capabilities(&db).await;
-        let schema = probed(&db).await;
-        let mut connection = db.connect().await;
-        let path = if era == Era::B { format!("{SCHEMA}, public") } else { SCHEMA.to_owned() };
-        connection.execute(AssertSqlSafe(format!("SET search_path = pg_catalog, {path}"))).await.unwrap();
-        for statement in &statements {
-            let (name, text) = (&statement.name, &written(statement, &has));
-            let needs = header(text, "-- needs:");
-            let has_table = statement.table.as_ref().is_none_or(|table| has.contains(table));
-            if !has_table || !needs.iter().all(|need| has.contains(*need)) {
-                continue;
-            }
-            *prepared.entry(name).or_default() += 1;
-            for statement in single_statements(&fit(text, &schema)) {
-                if let Err(error) = connection.prepare(AssertSqlSafe(statement).into_sql_str()).await {
-                    wrong.push(format!("{name} on era {}: {error}", era.letter()));
-                }
-            }
-        }
-        // Dead letters can live in two schemas, and only one test database has both.
-        if era == Era::C {
-            db.execute(&format!("CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)")).await;
-            let of_public = |statement: &&SentStatement| {
-                header(&statement.text, "-- needs:").contains(&"public.wh_dead_letters")
-            };
-            for SentStatement { name, text, .. } in statements.iter().filter(of_public) {
-                *prepared.entry(name).or_default() += 1;
-                connection
-                    .prepare(AssertSqlSafe(text.as_str()).into_sql_str())
-                    .await
-                    .unwrap_or_else(|error| panic!("{name}: {error}"));
+        prepared.insert((query.name, table));
+        let forms = BTreeSet::from([
+            query.sql_for(&schema, table),
+            query.bounded_sql_for(&schema, table),
+            query.sql_for(&unmigrated, table),
+        ]);
+        for sql in forms.iter().flat_map(|sql| single_statements(sql)) {
+            if let Err(error) = connection.prepare(AssertSqlSafe(sql).into_sql_str()).await {
+                wrong.push(format!("{} {table:?}: {error}", query.name));
             }
         }
     }
-    wrong.extend(
-        statements
-            .iter()
-            .filter(|statement| !prepared.contains_key(statement.name.as_str()))
-            .map(|statement| format!("no era has what {} needs", statement.name)),
-    );
-    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+    assert!(wrong.is_empty(), "on era {}:\n{}", db.era().letter(), wrong.join("\n"));
+    prepared
+}
+
+#[tokio::test]
+async fn every_query_prepares_on_every_era_that_has_what_it_needs() {
+    let mut prepared = BTreeSet::new();
+    for era in [Era::A, Era::B, Era::C, Era::D, Era::E, Era::EPlus] {
+        let db = TestDatabase::new(era).await;
+        // No fixture has these, so one database gets them.
+        if era == Era::C {
+            db.execute(&format!(
+                "CREATE FUNCTION {SCHEMA}.wh_instance_is_live(uuid) RETURNS boolean LANGUAGE sql AS 'SELECT true';
+                 CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)"
+            ))
+            .await;
+        }
+        prepared.extend(prepare_all(&db).await);
+    }
+    let declared = queries_on_tables().into_iter().map(|(query, table)| (query.name, table));
+    let unreached: Vec<_> = declared.filter(|declared| !prepared.contains(declared)).collect();
+    assert!(unreached.is_empty(), "no era has what these need: {unreached:?}");
+}
+
+/// The linker collects the queries, so check that it has lost none.
+#[test]
+fn every_module_that_declares_queries_is_reached() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
+    let declares = |file: &PathBuf| fs::read_to_string(file).unwrap().contains("\nqueries! {");
+    let module = |file: PathBuf| {
+        let path = file.strip_prefix(&root).unwrap().with_extension("");
+        format!("whizbang::{}", path.to_str().unwrap().trim_end_matches("/mod").replace('/', "::"))
+    };
+    let declaring: BTreeSet<String> = files(&root, "rs").into_iter().filter(declares).map(module).collect();
+    let reached = Query::all().into_iter().map(|query| query.name.rsplit_once("::").unwrap().0.to_owned());
+    assert_eq!(reached.collect::<BTreeSet<_>>(), declaring);
+    assert!(declaring.len() > 30);
 }
 
 fn names_a_shape(sql: &str) -> bool {
-    fit(sql, &Capabilities::default()) != sql
+    let query =
+        Query { name: "", parts: Box::leak(Box::new([&*sql.to_owned().leak()])), needs: &[], tables: &[] };
+    query.sql_for(&Capabilities::default(), None) != sql
 }
 
 /// A shape is the bare table on one schema and a join on the next, so a lock on it would take different rows.
 #[test]
 fn locking_statements_name_the_real_tables() {
-    let locks = |statement: &SentStatement| {
-        ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"].iter().any(|lock| statement.text.contains(lock))
+    let locks = |query: &Query| {
+        ["FOR UPDATE", "FOR SHARE", "FOR NO KEY UPDATE"].iter().any(|lock| query.text().contains(lock))
     };
-    let locking: Vec<SentStatement> = sent().into_iter().filter(locks).collect();
+    let locking: Vec<Query> = Query::all().into_iter().filter(locks).collect();
     assert!(locking.len() > 5 && names_a_shape("SELECT FROM inbox_rows AS w FOR UPDATE"));
-    for SentStatement { name, text, .. } in locking {
-        assert!(!names_a_shape(&text), "{name}");
+    for query in locking {
+        assert!(!names_a_shape(&query.text()), "{}", query.name);
     }
 }
 
 /// The checks of what changes the service's tables look for their real names.
 #[test]
 fn no_statement_deletes_from_a_shape() {
-    for (name, text) in statements() {
-        for rest in text.split("DELETE FROM ").skip(1) {
+    for query in Query::all() {
+        for rest in query.text().split("DELETE FROM ").skip(1) {
             let table = rest.split_whitespace().next().unwrap();
-            assert!(!names_a_shape(&format!("FROM {table}")), "{name}");
+            assert!(!names_a_shape(&format!("FROM {table}")), "{}", query.name);
         }
     }
 }
@@ -304,13 +190,8 @@ async fn a_second_session_waits_for_a_locked_row(db: TestDatabase) {
     for (row, tables) in rows {
         let id = db.insert(row).await;
         let tables: Vec<&str> = tables.iter().copied().filter(|table| has.contains(*table)).collect();
-        let file = if tables.len() > 1 {
-            "service/writes/rows/lock_inbox.sql"
-        } else {
-            "service/writes/rows/lock.sql"
-        };
-        let is_it = |lock: &SentStatement| lock.name == file && lock.table.as_deref() == Some(tables[0]);
-        let lock = written(&sent().into_iter().find(is_it).unwrap(), &has);
+        let lock = query(if tables.len() > 1 { "rows::LOCK_INBOX" } else { "rows::LOCK" });
+        let lock = lock.sql_for(&probed(&db).await, Some(tables[0]));
         let mut holder = db.connect().await;
         holder.execute("BEGIN").await.unwrap();
         let locked: Vec<Uuid> = sqlx::query_scalar(AssertSqlSafe(lock.as_str()))

@@ -1,15 +1,12 @@
 //! Checks that the queries used on call get the best plan from each era's own indexes.
 
-use std::fs;
-use std::path::Path;
-
 use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::types::Json;
 use sqlx::{Arguments, Row as _};
 use uuid::Uuid;
-use whizbang::testing::shapes::fit;
+use whizbang::testing::Query;
 
-use crate::catalog::probed;
+use crate::catalog::{probed, query};
 use crate::on_every_era;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
@@ -51,8 +48,12 @@ async fn fill(db: &TestDatabase) {
 }
 
 /// The plan of a statement as the program runs it: unnamed, planned with its values.
-async fn plan(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String {
-    let explain = format!("EXPLAIN {}", fit(sql, &probed(db).await));
+async fn plan(db: &TestDatabase, query: Query, arguments: PgArguments) -> String {
+    explain(db, &query.sql_for(&probed(db).await, None), arguments).await
+}
+
+async fn explain(db: &TestDatabase, sql: &str, arguments: PgArguments) -> String {
+    let explain = format!("EXPLAIN {sql}");
     let rows: Vec<PgRow> = sqlx::query_with(sqlx::AssertSqlSafe(explain), arguments)
         .persistent(false)
         .fetch_all(&mut db.connect().await)
@@ -105,30 +106,13 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     arguments
 }
 
-/// A statement of several files.
-fn on<const N: usize>(files: [&str; N]) -> String {
-    let read = |file: &str| {
-        fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join("src/store").join(file)).unwrap()
-    };
-    files.map(read).concat()
-}
-
 async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: TestDatabase) {
     fill(&db).await;
-    let (shape, inbox_index) = if db.era() >= Era::D {
-        ("stateful_inbox", "idx_inbox_state_stuck_sentinel")
-    } else {
-        ("inbox_rows", "idx_inbox_stuck_sentinel")
-    };
-    let inbox = on(["service/work_rows/passing_inbox.sql"]).replace("inbox_rows", shape);
-    let files =
-        [(on(["service/work_rows/passing_outbox.sql"]), "idx_outbox_stuck_sentinel"), (inbox, inbox_index)];
+    let inbox_index =
+        if db.era() >= Era::D { "idx_inbox_state_stuck_sentinel" } else { "idx_inbox_stuck_sentinel" };
     // By attempts; oldest; newest.
-    let orders = [None, Some(false), Some(true)];
-    for ((passing, index), newest) in files.iter().flat_map(|file| orders.map(|order| (file, order))) {
-        let file =
-            if newest.is_none() { "service/poison/list.sql" } else { "service/poison/list_by_time.sql" };
-        let sql = format!("{passing}{}", on([file]));
+    for newest in [None, Some(false), Some(true)] {
+        let list = query(if newest.is_none() { "poison::LIST" } else { "poison::LIST_BY_TIME" });
         let mut arguments = filter(Some(10), true);
         arguments.add(None::<chrono::DateTime<chrono::Utc>>).unwrap();
         arguments.add(None::<Uuid>).unwrap();
@@ -139,25 +123,30 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
             None => arguments.add(None::<i32>).unwrap(),
             Some(newest) => arguments.add(newest).unwrap(),
         }
-        let plan = plan(&db, &sql, arguments).await;
-        assert!(plan.contains(index), "{newest:?}: {plan}");
+        let plan = plan(&db, list, arguments).await;
+        assert!(
+            plan.contains("idx_outbox_stuck_sentinel") && plan.contains(inbox_index),
+            "{newest:?}: {plan}"
+        );
         // Unused sort keys must drop out, so that the index can provide the order by attempts.
-        let sorted = plan.lines().find(|line| line.contains("Sort Key")).unwrap_or_default();
-        assert_eq!(sorted.contains("attempts"), newest.is_none(), "{newest:?}: {plan}");
-        assert!(!sorted.contains("CASE"), "{newest:?}: {plan}");
+        let sorts: Vec<&str> = plan.lines().filter(|line| line.contains("Sort Key")).collect();
+        assert!(newest.is_some() || sorts.len() >= 3, "{plan}");
+        for sorted in sorts {
+            assert_eq!(sorted.contains("attempts"), newest.is_none(), "{newest:?}: {plan}");
+            assert!(!sorted.contains("CASE"), "{newest:?}: {plan}");
+        }
     }
     if db.era() >= Era::D {
         // Rows that lack their state were never tried: nobody looks for them.
-        let keys = on(["service/work_rows/passing_inbox.sql", "service/judged/which_work_rows.sql"])
-            .replace("inbox_rows", "stateless_inbox");
-        let plan = plan(&db, &keys, filter(Some(10), true)).await;
-        assert!(plan.contains("One-Time Filter: false") && !plan.contains("Scan"), "{plan}");
+        for least in [None, Some(10)] {
+            let plan = plan(&db, query("judged::WHICH_WORK_ROWS"), filter(least, true)).await;
+            assert_eq!(plan.contains("Anti Join"), least.is_none(), "{plan}");
+        }
     }
 }
 
 async fn the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them(db: TestDatabase) {
-    let sql = on(["service/work_rows/passing_perspective.sql", "service/judged/which_work_rows.sql"]);
-    let plan = plan(&db, &sql, filter(None, true)).await;
+    let plan = plan(&db, query("judged::WHICH_WORK_ROWS"), filter(None, true)).await;
     assert!(!plan.contains("event_store") && !plan.contains("event_body"), "{plan}");
 }
 
@@ -168,22 +157,19 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
         arguments.add(vec![Uuid::max()]).unwrap();
         arguments
     };
-    for file in [
-        "service/other_ids/messages.sql",
-        "service/streams/in_several_tables.sql",
-        "service/dead_letters/back_in_work.sql",
-    ] {
-        let on_shapes = on([file]);
-        let on_the_table = on_shapes.replace("inbox_rows", "wh_inbox");
-        assert_ne!(on_shapes, on_the_table);
+    for name in ["other_ids::MESSAGES", "rows::IN_SEVERAL_TABLES", "dead_letters::BACK_IN_WORK"] {
+        let on_shapes = query(name);
+        let text = on_shapes.text().replace("inbox_rows", "wh_inbox");
+        assert_ne!(on_shapes.text(), text);
+        let on_the_table = Query { parts: Box::leak(Box::new([&*text.leak()])), ..on_shapes };
         // Aliases and costs may differ, so compare which relation each scan reads, and how.
         let scans = |plan: String| -> Vec<String> {
             let scans = plan.lines().filter_map(|line| line.split_once("Scan ")?.1.split_once("  (cost"));
             scans.map(|(scan, _)| scan.rsplit_once(' ').unwrap().0.to_owned()).collect()
         };
-        let expected = scans(plan(&db, &on_the_table, ids()).await);
+        let expected = scans(plan(&db, on_the_table, ids()).await);
         assert!(expected.iter().any(|scan| scan.contains("wh_inbox")), "{expected:?}");
-        assert_eq!(scans(plan(&db, &on_shapes, ids()).await), expected, "{file}");
+        assert_eq!(scans(plan(&db, on_shapes, ids()).await), expected, "{name}");
     }
 }
 
@@ -196,7 +182,6 @@ async fn dead_letters_come_by_their_primary_key_either_way(db: TestDatabase) {
          ANALYZE {home}.wh_dead_letters"
     ))
     .await;
-    let sql = on(["service/dead_letters/passing.sql", "service/dead_letters/list.sql"]);
     for (newest, scan) in [(true, "Index Scan Backward using"), (false, "Index Scan using")] {
         for after in [None, Some(Uuid::from_u128(u128::MAX / 2))] {
             let mut arguments = filter(None, false);
@@ -205,7 +190,7 @@ async fn dead_letters_come_by_their_primary_key_either_way(db: TestDatabase) {
             arguments.add(51_i64).unwrap();
             arguments.add(4_000).unwrap();
             arguments.add(newest).unwrap();
-            let plan = plan(&db, &sql, arguments).await;
+            let plan = plan(&db, query("dead_letters::LIST"), arguments).await;
             assert!(plan.contains(scan) && !plan.contains("Sort"), "{plan}");
             assert_eq!(plan.contains("Index Cond"), after.is_some(), "{plan}");
         }
@@ -219,9 +204,7 @@ async fn failed_rows_are_counted_by_the_index_of_failed_rows(db: TestDatabase) {
     arguments.add(Vec::<chrono::DateTime<chrono::Utc>>::new()).unwrap();
     arguments.add(false).unwrap();
     arguments.add(4_000).unwrap();
-    let plan =
-        plan(&db, &on(["service/work_rows/passing_outbox.sql", "service/poison/histogram.sql"]), arguments)
-            .await;
+    let plan = plan(&db, query("poison::HISTOGRAM"), arguments).await;
     assert!(plan.contains("idx_outbox_failure_reason"), "{plan}");
 }
 
@@ -233,11 +216,10 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
          ANALYZE wh_outbox",
     )
     .await;
-    let sql = &on(["service/streams/blocked_outbox.sql"]);
     let mut arguments = first_page();
     arguments.add(false).unwrap();
     arguments.add(false).unwrap();
-    let plan = plan(&db, sql, arguments).await;
+    let plan = plan(&db, query("BLOCKED_OUTBOX"), arguments).await;
     assert!(!plan.contains("Seq Scan on wh_outbox"), "{plan}");
     // The rows are read once, however many results derive from them.
     assert_eq!(
@@ -246,16 +228,6 @@ async fn the_heads_of_outbox_streams_come_by_index(db: TestDatabase) {
         1,
         "{plan}"
     );
-}
-
-/// Builds a statement over the messages that the ids name.
-macro_rules! replayed {
-    ($file:literal) => {
-        concat!(
-            include_str!("../../src/store/service/replay/asked.sql"),
-            include_str!(concat!("../../src/store/", $file))
-        )
-    };
 }
 
 /// A chunk's queries must cost the same however much is stored or already done, even with stale statistics.
@@ -299,11 +271,10 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
         arguments.add(operation).unwrap();
         arguments
     };
-    let evidence = concat!(
-        include_str!("../../src/store/service/replay/records.sql"),
-        include_str!("../../src/store/service/replay/evidence.sql")
-    );
-    let mut asked = vec![(evidence, with_ids())];
+    let schema = probed(&db).await;
+    let sql = |name: &str| query(name).sql_for(&schema, None);
+    let sql_on = |name: &str, table: &str| query(name).sql_for(&schema, Some(table));
+    let mut asked = vec![(sql("replay_owners::EVIDENCE"), with_ids())];
     if db.era() != Era::B {
         // There no index finds the dead letters of a message.
         let by_index = || {
@@ -311,31 +282,31 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
             arguments.add(true).unwrap();
             arguments
         };
-        asked.push((replayed!("service/writes/replay/lock.sql"), by_index()));
-        asked.push((replayed!("service/replay/candidates.sql"), by_index()));
+        asked.push((sql("replay::LOCK"), by_index()));
+        asked.push((sql("dead_letters::CANDIDATES"), by_index()));
     }
     let mut deaths = with_ids();
     deaths.add("s").unwrap();
     deaths.add(4_000).unwrap();
-    asked.push((include_str!("../../src/store/service/replay/former_deaths.sql"), deaths));
+    asked.push((sql("FORMER_DEATHS"), deaths));
     let mut claim = of_operation();
     claim.add(10_000).unwrap();
     claim.add(500).unwrap();
     claim.add(i32::MAX).unwrap();
-    asked.push((include_str!("../../src/store/record/bulk/claim.sql"), claim));
+    asked.push((sql("CLAIM"), claim));
     let mut take_out = of_operation();
     take_out.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
     take_out.add(10_000).unwrap();
     take_out.add(10_499).unwrap();
-    asked.push((include_str!("../../src/store/record/bulk/take_out.sql"), take_out));
+    asked.push((sql("TAKE_OUT"), take_out));
     let mut unreserve = of_operation();
     unreserve.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
     unreserve.add(i64::MAX).unwrap();
-    asked.push((include_str!("../../src/store/service/writes/bulk/unreserve.sql"), unreserve));
+    asked.push((sql("UNRESERVE"), unreserve));
     let mut to_reserve = of_operation();
     to_reserve.add(10_000).unwrap();
     to_reserve.add(500_i64).unwrap();
-    asked.push((include_str!("../../src/store/service/writes/bulk/to_reserve.sql"), to_reserve));
+    asked.push((sql("TO_RESERVE"), to_reserve));
     let mut reserve = of_operation();
     reserve.add((10_000..10_500).collect::<Vec<i32>>()).unwrap();
     reserve.add(10_000).unwrap();
@@ -343,47 +314,28 @@ async fn replay_and_undo_chunks_scan_no_whole_table(db: TestDatabase) {
     reserve.add(ids[..500].to_vec()).unwrap();
     reserve.add("ann").unwrap();
     reserve.add("reserved").unwrap();
-    asked.push((include_str!("../../src/store/service/writes/bulk/reserve.sql"), reserve));
-    let given_back = [
-        include_str!("../../src/store/service/writes/dispositions/given_back.sql"),
-        include_str!("../../src/store/service/writes/rows/give.sql"),
-    ]
-    .concat();
-    let given_back = given_back.replace("{table}", "wh_dead_letters").replace("{key}", "dead_letter_id");
-    let given_back = given_back.replace("{changes}", "recovery_status = new.recovery_status");
+    asked.push((sql("RESERVE"), reserve));
     let mut reserved = PgArguments::default();
     reserved.add(ids[..500].to_vec()).unwrap();
     reserved.add(vec![Json(serde_json::json!({"notes_since": "reserved"})); 500]).unwrap();
-    asked.push((&given_back, reserved));
-    let recorded = include_str!("../../src/store/service/writes/rows/recorded.sql");
-    let give = [recorded, include_str!("../../src/store/service/writes/rows/give.sql")].concat();
-    let changes = [
-        ("wh_outbox", "message_id", "attempts = new.attempts"),
-        ("wh_dead_letters", "dead_letter_id", "recovery_status = new.recovery_status"),
-    ];
-    let changes = changes.map(|(table, key, change)| {
-        give.replace("{table}", table).replace("{key}", key).replace("{changes}", change)
-    });
-    for change in &changes {
+    asked.push((sql_on("GIVEN_BACK", "wh_dead_letters"), reserved));
+    for table in ["wh_outbox", "wh_dead_letters"] {
         let mut arguments = of_operation();
         arguments.add((10_000..10_050).collect::<Vec<i32>>()).unwrap();
         arguments.add(vec![Json(serde_json::json!({})); 50]).unwrap();
-        asked.push((change, arguments));
+        asked.push((sql_on("UPDATE_RECORDED", table), arguments));
     }
-    let remove = include_str!("../../src/store/service/writes/rows/remove.sql");
-    let remove = remove.replace("{table}", "wh_inbox").replace("{key}", "message_id");
-    asked.push((&remove, with_ids()));
-    let find_neighbours = on(["service/replay/outbox_neighbours.sql"]);
+    asked.push((sql_on("rows::REMOVE", "wh_inbox"), with_ids()));
     if db.era() >= Era::D {
         let mut neighbours = PgArguments::default();
         neighbours.add(ids[..10].to_vec()).unwrap();
         neighbours.add(Vec::<Uuid>::new()).unwrap();
         neighbours.add(false).unwrap();
         neighbours.add(ids[..10].to_vec()).unwrap();
-        asked.push((&find_neighbours, neighbours));
+        asked.push((sql("OUTBOX_NEIGHBOURS"), neighbours));
     }
     for (sql, arguments) in asked {
-        let plan = plan(&db, sql, arguments).await;
+        let plan = explain(&db, &sql, arguments).await;
         let scans = plan.lines().filter(|line| {
             ["items", "members", "wh_dead_letters", "wh_event_store", "wh_inbox", "wh_outbox"]
                 .iter()

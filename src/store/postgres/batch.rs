@@ -1,246 +1,154 @@
-//! Sends several statements in one message, for cases where round trips cost more than the statements.
-//!
-//! A statement with parameters takes two round trips, and each one wakes up both ends. The simple protocol accepts any
-//! number of statements at once, but no parameters. Values are therefore written into the text, only here, and only
-//! from types with an unambiguous literal. Use this for ids, numbers and our own names. User input is bound as a
-//! parameter, or hex-encoded by [`Inline::typed`].
+//! Sends statements in as few round trips as their arguments allow.
 
-use std::fmt::Write;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use futures_util::TryStreamExt;
-use sqlx::postgres::PgRow;
-use sqlx::{AssertSqlSafe, Either};
+use futures_util::stream::BoxStream;
+use sqlx::postgres::{PgQueryResult, PgRow};
+use sqlx::{AssertSqlSafe, Either, Executor};
 use tracing::debug;
-use uuid::Uuid;
 
-use super::depth::Cut;
 use super::read::ReadTx;
-use super::statement::Sql;
-use crate::domain::tools::instant::Instant as Time;
+use super::statement::{Bound, Statement, Wire};
 use crate::error::Result;
 
-/// Starts a section of filter conditions that an [`Inline`] statement omits.
-const MORE: &str = "-- where more is asked:";
-/// Ends that section.
-const END: &str = "-- end";
-
-/// A statement from a `.sql` file, with the values of its parameters.
-pub struct Inline {
-    sql: Sql,
-    values: Vec<String>,
-    sets: bool,
-    cut: Option<Cut>,
+/// Settings and savepoint commands that have not been sent yet. They go with the next statement that travels as text.
+///
+/// Nothing that can fail belongs here, because its error would be blamed on another statement.
+#[derive(Default)]
+pub(in crate::store) struct Queue {
+    commands: Vec<String>,
+    /// Whether a command has to run before the next statement, even if that takes a trip of its own.
+    is_urgent: bool,
 }
 
-impl Inline {
-    /// Starts a statement. Add its parameters in order.
-    pub(in crate::store) fn new(sql: impl Into<Sql>) -> Self {
-        Self { sql: sql.into(), values: Vec::new(), sets: false, cut: None }
+impl Queue {
+    pub fn starting_with(command: String) -> Self {
+        Self { commands: vec![command], is_urgent: true }
     }
 
-    /// Stops the statement's scan at `cut`.
-    pub(in crate::store) fn up_to(self, cut: Option<Cut>) -> Self {
-        Self { cut, ..self }
+    /// Queues a command that has to run before the next statement.
+    pub fn push(&mut self, command: String) {
+        self.commands.push(command);
+        self.is_urgent = true;
     }
 
-    /// Whether the statement is run for its result.
-    pub(super) fn asks(&self) -> bool {
-        !self.sets && !self.sql.is_empty()
+    /// Queues a command that bound statements may overtake, and that a commit or rollback makes unnecessary.
+    pub fn push_for_later(&mut self, command: String) {
+        self.commands.push(command);
     }
+}
 
-    /// Whether the statement changes a setting of the transaction.
-    pub(super) fn sets(&self) -> bool {
-        self.sets
-    }
-
-    fn setting(self) -> Self {
-        Self { sets: true, ..self }
-    }
-
-    /// Sets the timeout for each later statement of the transaction.
-    pub(in crate::store) fn limit(limit: Duration) -> Self {
-        let milliseconds = limit.as_millis().max(1).to_string();
-        Self::new(sql!("postgres/session/limit.sql")).name(&milliseconds).setting()
-    }
-
-    pub(in crate::store) fn id(mut self, id: Uuid) -> Self {
-        self.values.push(format!("'{id}'::uuid"));
-        self
-    }
-
-    pub(in crate::store) fn ids(mut self, ids: &[Uuid]) -> Self {
-        let ids: Vec<String> = ids.iter().map(Uuid::to_string).collect();
-        self.values.push(format!("'{{{}}}'::uuid[]", ids.join(",")));
-        self
-    }
-
-    pub(in crate::store) fn ints(mut self, numbers: &[i32]) -> Self {
-        let numbers: Vec<String> = numbers.iter().map(i32::to_string).collect();
-        self.values.push(format!("'{{{}}}'::int[]", numbers.join(",")));
-        self
-    }
-
-    pub(in crate::store) fn int(mut self, number: i32) -> Self {
-        self.values.push(format!("({number})"));
-        self
-    }
-
-    /// Adds a scalar subquery. Like any value it is not fitted to the schema, so it cannot read a shape.
-    pub(in crate::store) fn answer(mut self, question: &Self) -> Self {
-        self.values.push(format!("({})", question.text()));
-        self
-    }
-
-    pub(in crate::store) fn time(mut self, time: Time) -> Self {
-        self.values.push(format!("'{time}'::timestamptz"));
-        self
-    }
-
-    /// Adds text that may be user input. It is hex-encoded, so it needs no escaping.
-    pub(in crate::store) fn typed(mut self, text: &str) -> Self {
-        let bytes: String = text.bytes().map(|byte| format!("{byte:02x}")).collect();
-        self.values.push(format!("convert_from(decode('{bytes}', 'hex'), 'UTF8')"));
-        self
-    }
-
-    pub(in crate::store) fn interval(mut self, span: Duration) -> Self {
-        self.values.push(format!("'{} milliseconds'::interval", span.as_millis()));
-        self
-    }
-
-    pub(in crate::store) fn nulls(mut self, count: usize) -> Self {
-        self.values.extend(std::iter::repeat_n("NULL".to_owned(), count));
-        self
-    }
-
-    pub(in crate::store) fn flag(mut self, flag: bool) -> Self {
-        self.values.push(flag.to_string());
-        self
-    }
-
-    /// Adds a name or setting that this program generated.
-    pub(in crate::store) fn name(mut self, name: &str) -> Self {
-        // An E'' literal works regardless of `standard_conforming_strings`.
-        let escaped = name.replace('\\', r"\\").replace('\'', r"\'");
-        self.values.push(format!("E'{escaped}'"));
-        self
-    }
-
-    /// Renders the statement with its parameters filled in, for any schema.
-    pub(in crate::store) fn text(&self) -> String {
-        self.filled(&self.code())
-    }
-
-    /// Like [`text`](Self::text), for the schema of `tx`. The values go in last, so that they are never rewritten.
-    pub(super) fn text_for(&self, tx: &ReadTx<'_>) -> String {
-        self.filled(&tx.fitted(&self.code()))
-    }
-
-    /// The statement without comments, because a value containing a newline could break out of one. The user's filters
-    /// between [`MORE`] and [`END`] are stripped too.
-    fn code(&self) -> String {
-        let mut code = String::with_capacity(self.sql.len());
-        let mut more = false;
-        for line in self.sql.lines() {
-            match line.trim_start() {
-                MORE => more = true,
-                END => more = false,
-                _ => {}
-            }
-            if !more {
-                code.extend([line.split("--").next().unwrap_or_default(), "\n"]);
-            }
-        }
-        self.cut.map(|cut| cut.apply(&code)).unwrap_or(code)
-    }
-
-    fn filled(&self, mut code: &str) -> String {
-        let mut text = String::with_capacity(code.len());
-        while let Some(at) = code.find('$') {
-            text.push_str(&code[..at]);
-            let digits = code[at + 1..].bytes().take_while(u8::is_ascii_digit).count();
-            let number = code[at + 1..=at + digits].parse::<usize>().ok();
-            match number.and_then(|number| self.values.get(number.checked_sub(1)?)) {
-                Some(value) => text.push_str(value),
-                None => text.push('$'),
-            }
-            code = &code[at + 1 + digits..];
-        }
-        text + code
-    }
+/// The result of one statement.
+#[derive(Default)]
+pub(super) struct Reply {
+    pub rows: Vec<PgRow>,
+    pub changed: u64,
 }
 
 impl ReadTx<'_> {
-    /// Returns the rows of each statement, with columns in text format. An empty statement yields no rows.
+    /// Runs statements in order and returns the rows of each. Those that go as text share one round trip.
     pub(in crate::store) async fn batch<const N: usize>(
         &mut self,
         doing: &str,
-        statements: [Inline; N],
+        statements: [Statement; N],
     ) -> Result<[Vec<PgRow>; N]> {
-        if let Some(answers) = self.foreseen(doing, &statements)? {
-            return Ok(answers);
-        }
-        let begun = Instant::now();
-        let texts = statements.each_ref().map(|statement| statement.text_for(self));
-        let (answered, failed) = self.send(&texts.each_ref().map(String::as_str)).await;
-        if let Some(error) = failed {
-            return Err(self.abort_with(doing, error));
-        }
-        debug!(statements = N, elapsed = ?begun.elapsed(), "{doing}");
-        let mut results = std::array::from_fn(|_| Vec::new());
-        results.iter_mut().zip(answered).for_each(|(rows, answered)| *rows = answered);
-        Ok(results)
+        let mut replies = self.run(doing, statements.into()).await?.into_iter();
+        Ok(std::array::from_fn(|_| replies.next().unwrap_or_default().rows))
     }
 
-    /// Sends statements as one message. Returns the rows of those that completed, and the error of the next, if any.
-    pub(super) async fn send(&mut self, statements: &[&str]) -> (Vec<Vec<PgRow>>, Option<sqlx::Error>) {
-        let mut text = std::mem::take(&mut self.settings);
-        let mut settling = !text.is_empty();
-        if settling {
-            text.push_str(";\n");
+    /// Returns one reply for each statement, from the prefetched results if they are all there.
+    pub(super) async fn run(&mut self, doing: &str, statements: Vec<Statement>) -> Result<Vec<Reply>> {
+        if let Some(replies) = self.foreseen(doing, &statements) {
+            return replies;
         }
-        for statement in statements {
-            let _ = writeln!(text, "{statement};");
+        let doings: Vec<&str> = statements.iter().map(|one| one.doing.unwrap_or(doing)).collect();
+        let wires = statements.into_iter().map(|statement| self.wire(statement)).collect();
+        let begun = Instant::now();
+        let (replies, failed) = self.send(wires).await;
+        if let Some(error) = failed {
+            return Err(self.abort_with(doings.get(replies.len()).unwrap_or(&doing), error));
         }
-        let mut answered: Vec<Vec<PgRow>> = Vec::new();
-        let mut rows = Vec::new();
-        let mut stream = sqlx::raw_sql(AssertSqlSafe(text)).fetch_many(&mut *self.connection);
-        loop {
-            // The server sends no response for an empty statement.
-            while !settling && statements.get(answered.len()).is_some_and(|next| next.trim().is_empty()) {
-                answered.push(Vec::new());
+        let rows: u64 = replies.iter().map(|reply| reply.changed).sum();
+        debug!(rows, elapsed = ?begun.elapsed(), "{doing}");
+        Ok(replies)
+    }
+
+    pub(super) fn wire(&self, statement: Statement) -> Wire {
+        statement.into_wire(self.fit, &self.capabilities)
+    }
+
+    /// Returns the replies to the statements that completed, and the error of the next, if any.
+    pub(super) async fn send(&mut self, wires: Vec<Wire>) -> (Vec<Reply>, Option<sqlx::Error>) {
+        let mut replies = Vec::new();
+        let failed = self.send_until_failure(wires, &mut replies).await.err();
+        (replies, failed)
+    }
+
+    async fn send_until_failure(&mut self, wires: Vec<Wire>, replies: &mut Vec<Reply>) -> sqlx::Result<()> {
+        let mut texts = Vec::new();
+        for wire in wires {
+            match wire {
+                Wire::Text(text) => texts.push(text),
+                Wire::Bound(bound) => {
+                    self.send_texts(&std::mem::take(&mut texts), replies).await?;
+                    replies.push(self.send_bound(bound).await?);
+                }
             }
-            match stream.try_next().await {
-                Ok(Some(Either::Left(_))) if settling => settling = false,
-                Ok(Some(Either::Left(_))) => answered.push(std::mem::take(&mut rows)),
-                Ok(Some(Either::Right(row))) if !settling => rows.push(row),
-                Ok(Some(Either::Right(_))) => {}
-                Ok(None) => return (answered, None),
-                Err(error) => return (answered, Some(error)),
-            }
         }
+        self.send_texts(&texts, replies).await
+    }
+
+    /// Sends the queue and `texts` as one message, unless there is nothing that has to be sent now.
+    async fn send_texts(&mut self, texts: &[String], replies: &mut Vec<Reply>) -> sqlx::Result<()> {
+        let mut received = Vec::new();
+        let mut outcome = Ok(());
+        if self.queue.is_urgent || texts.iter().any(|text| !text.is_empty()) {
+            let queued = std::mem::take(&mut self.queue).commands;
+            let message = queued.iter().chain(texts).map(String::as_str).collect::<Vec<_>>().join(";\n");
+            let results = self.connection.fetch_many(sqlx::raw_sql(AssertSqlSafe(message)));
+            outcome = receive(results, &mut received).await;
+            received.drain(..queued.len().min(received.len()));
+        }
+        // The server sends no reply to an empty statement.
+        let mut received = received.into_iter();
+        let reply_to = |text: &String| if text.is_empty() { Some(Reply::default()) } else { received.next() };
+        replies.extend(texts.iter().map_while(reply_to));
+        outcome
+    }
+
+    async fn send_bound(&mut self, bound: Bound) -> sqlx::Result<Reply> {
+        let mut received = Vec::new();
+        receive(self.connection.fetch_many(bound.into_query()?), &mut received).await?;
+        Ok(received.pop().unwrap_or_default())
+    }
+
+    /// Sends what has to run before the next statement.
+    pub(in crate::store) async fn flush(&mut self, doing: &str) -> Result<()> {
+        let (_, failed) = self.send(Vec::new()).await;
+        failed.map_or(Ok(()), |error| Err(self.abort_with(doing, error)))
+    }
+
+    /// Runs transaction control commands.
+    pub(in crate::store) async fn control(&mut self, doing: &str, commands: &str) -> Result<()> {
+        // Rolling back to a savepoint makes the transaction usable again.
+        self.broken = false;
+        let (_, failed) = self.send(vec![Wire::Text(commands.to_owned())]).await;
+        failed.map_or(Ok(()), |error| Err(self.abort_with(doing, error)))
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+type Results<'c> = BoxStream<'c, sqlx::Result<Either<PgQueryResult, PgRow>>>;
 
-    #[test]
-    fn parameters_are_substituted_only_outside_comments() {
-        let (a, b) = (Uuid::from_u128(1), Uuid::from_u128(2));
-        let statement = Inline::new("-- $1 ids\nSELECT $2, $1 -- and $3\nWHERE x = $3 OR $4 OR $10")
-            .ids(&[a, b])
-            .int(-4)
-            .name("o'b\\c\n-- x")
-            .flag(true);
-        assert_eq!(
-            statement.text(),
-            format!("\nSELECT (-4), '{{{a},{b}}}'::uuid[] \nWHERE x = E'o\\'b\\\\c\n-- x' OR true OR $\n")
-        );
-        assert_eq!(Inline::new("a = $1").id(a).text(), format!("a = '{a}'::uuid\n"));
-        let more = "SELECT 1\n  -- where more is asked:\nWHERE $1\n  -- end\nLIMIT $2";
-        assert_eq!(Inline::new(more).nulls(1).int(3).text(), "SELECT 1\n  \nLIMIT (3)\n");
+async fn receive(mut results: Results<'_>, replies: &mut Vec<Reply>) -> sqlx::Result<()> {
+    let mut rows = Vec::new();
+    while let Some(result) = results.try_next().await? {
+        match result {
+            Either::Right(row) => rows.push(row),
+            Either::Left(done) => {
+                replies.push(Reply { rows: std::mem::take(&mut rows), changed: done.rows_affected() });
+            }
+        }
     }
+    Ok(())
 }

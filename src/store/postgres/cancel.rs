@@ -9,6 +9,15 @@ use super::progress::{Backend, Progress};
 use super::statement::bare;
 use crate::domain::tools::instant::Instant;
 
+queries! {
+    // Cancels a backend's statement, provided that it is still in our transaction.
+    // $1 process id of the backend  $2 start of the transaction that is to be stopped
+    CANCEL = ["
+        SELECT pg_cancel_backend(a.pid)
+        FROM pg_stat_activity AS a
+        WHERE a.pid = $1 AND a.xact_start = $2 AND a.application_name = 'whizbang-cli'"];
+}
+
 /// Cancels the statements of `backends` over a new connection.
 ///
 /// A backend is cancelled only if it is still in our transaction, because behind a pooler it may serve another client
@@ -17,9 +26,7 @@ pub async fn cancel(progress: &Progress, limit: Duration, backends: &[Backend]) 
     let (Some(server), false) = (progress.server(), backends.is_empty()) else { return };
     let Ok(connect::Opened { mut connection, .. }) = connect::open(&server, limit).await else { return };
     for backend in backends {
-        let cancel = bare(sql!("postgres/session/cancel.sql"))
-            .bind(backend.pid)
-            .bind(Instant::from_pg_micros(backend.started));
+        let cancel = bare(CANCEL).bind(backend.pid).bind(Instant::from_pg_micros(backend.started));
         let _ = cancel.execute(&mut connection).await;
     }
     let _ = connection.close().await;

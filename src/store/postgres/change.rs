@@ -2,13 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::ops::{Deref, DerefMut};
-use std::time::Instant;
 
 use serde_json::Value;
-use tracing::debug;
 use uuid::Uuid;
 
-use super::failure::failure;
+use super::ahead::Answers;
 use super::read::ReadTx;
 use super::session::Trust;
 use super::statement::Statement;
@@ -56,6 +54,10 @@ pub struct AuditedTx<'c> {
     pub(in crate::store) read: ReadTx<'c>,
     operation_id: Uuid,
     parameters: Value,
+    /// Whether this transaction has recorded the parameters as they are now.
+    pub(in crate::store) parameters_recorded: bool,
+    /// How many savepoints [`attempt`](Self::attempt) has set.
+    attempts: u32,
     pub(in crate::store) mode: Mode,
     /// The ordinal of the first item of this transaction's chunk, which identifies the chunk.
     chunk: Option<i32>,
@@ -85,7 +87,18 @@ impl<'c> AuditedTx<'c> {
     pub(in crate::store) fn of(read: ReadTx<'c>, request: &Request, mode: Mode) -> Self {
         let (operation_id, parameters) = (request.operation_id, request.parameters.clone());
         let (recorded, trust) = Default::default();
-        Self { read, operation_id, parameters, mode, chunk: None, recorded, xid: None, trust }
+        Self {
+            read,
+            operation_id,
+            parameters,
+            parameters_recorded: false,
+            attempts: 0,
+            mode,
+            chunk: None,
+            recorded,
+            xid: None,
+            trust,
+        }
     }
 
     pub fn operation_id(&self) -> Uuid {
@@ -95,6 +108,7 @@ impl<'c> AuditedTx<'c> {
     /// Replaces the recorded options with their resolved values, such as a time on the server's clock or a generation
     /// that was looked up.
     pub fn resolve_parameters(&mut self, parameters: Value) {
+        self.parameters_recorded &= self.parameters == parameters;
         self.parameters = parameters;
     }
 
@@ -138,11 +152,8 @@ impl<'c> AuditedTx<'c> {
 
     /// Runs a statement and returns the number of rows it changed.
     pub(in crate::store) async fn execute(&mut self, doing: &str, statement: Statement) -> Result<u64> {
-        let query = self.read.prepare(doing, statement).await?;
-        let begun = Instant::now();
-        let done = query.execute(&mut *self.read.connection).await.map_err(|error| failure(doing, error))?;
-        debug!(rows = done.rows_affected(), elapsed = ?begun.elapsed(), "{doing}");
-        Ok(done.rows_affected())
+        let replies = self.read.run(doing, vec![statement]).await?;
+        Ok(replies.iter().map(|reply| reply.changed).sum())
     }
 
     /// Runs `work` in a savepoint.
@@ -151,16 +162,21 @@ impl<'c> AuditedTx<'c> {
     /// other failure is returned as the outer error.
     pub async fn attempt<T>(&mut self, work: impl AsyncFnOnce(&mut Self) -> Result<T>) -> Result<Result<T>> {
         let recorded = self.recorded.clone();
-        self.read.control("set a savepoint", "SAVEPOINT attempt").await?;
+        // The name is unique, so that a savepoint that was never set can't be mistaken for an outer one.
+        self.attempts += 1;
+        let savepoint = format!("SAVEPOINT attempt_{}", self.attempts);
+        self.read.queue.push(savepoint.clone());
+        // What was prefetched before a change says nothing about the time after it.
+        self.read.answers = Answers::default();
         match work(self).await {
             Ok(value) => {
-                self.read.control("release the savepoint", "RELEASE SAVEPOINT attempt").await?;
+                self.read.queue.push_for_later(format!("RELEASE {savepoint}"));
                 Ok(Ok(value))
             }
             Err(error) if error.status() == ExitStatus::Failed => {
                 self.recorded = recorded;
-                let back = "ROLLBACK TO SAVEPOINT attempt; RELEASE SAVEPOINT attempt";
-                self.read.control("return to the savepoint", back).await?;
+                let back = format!("ROLLBACK TO {savepoint}; RELEASE {savepoint}");
+                self.read.control("return to the savepoint", &back).await?;
                 Ok(Err(error))
             }
             Err(error) => Err(error),

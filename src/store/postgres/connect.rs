@@ -15,6 +15,13 @@ use sqlx::{ConnectOptions, Connection, Row};
 use crate::error::{Error, Result};
 use crate::settings::{ConnectTarget, Host, RootCertificates, SslMode, WantedServer};
 
+queries! {
+    // Whether the server is a standby and whether it is read-only, for choosing among several servers.
+    STANDING = ["
+        SELECT pg_catalog.pg_is_in_recovery() AS standby,
+               pg_catalog.current_setting('transaction_read_only')::boolean AS read_only"];
+}
+
 /// The name of our sessions in `pg_stat_activity`.
 pub const APPLICATION_NAME: &str = "whizbang-cli";
 
@@ -195,7 +202,7 @@ impl ServerRole {
 }
 
 async fn server_role(opened: &mut Opened, limit: Duration) -> Result<ServerRole> {
-    let ask = sqlx::raw_sql(sql!("postgres/session/standing.sql")).fetch_one(&mut opened.connection);
+    let ask = sqlx::raw_sql(sqlx::AssertSqlSafe(STANDING.text())).fetch_one(&mut opened.connection);
     let answer =
         tokio::time::timeout(limit, ask).await.map_err(|_| failure::silent(&opened.target, limit))?;
     let read = |row: sqlx::postgres::PgRow| {

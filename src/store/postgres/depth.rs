@@ -37,21 +37,10 @@ impl Bounds {
     }
 }
 
-/// Restricts the first scan of a table in a statement to a range of ids. Later look-ups still see the whole table.
+/// Restricts a scan to the ids on one side of an edge. Look-ups in the same statement still see the whole table.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::store) struct Cut {
-    /// The scan as the statement spells it.
-    pub scan: &'static str,
     pub column: &'static str,
     pub operator: &'static str,
     pub edge: Uuid,
-}
-
-impl Cut {
-    /// The planner treats the join as a plain condition. As text, it costs nothing where no table is large.
-    pub fn apply(self, sql: &str) -> String {
-        let Self { scan, column, operator, edge } = self;
-        debug_assert!(sql.contains(scan), "the statement has no {scan}");
-        sql.replacen(scan, &format!("{scan} JOIN (SELECT) AS part ON {column} {operator} '{edge}'::uuid"), 1)
-    }
 }

@@ -1,6 +1,7 @@
 //! Connections, transactions and the decoding of rows. Names no table.
 
 pub(super) mod ahead;
+pub(super) mod argument;
 pub(super) mod batch;
 pub(super) mod cancel;
 pub(super) mod change;
@@ -14,6 +15,7 @@ pub mod names;
 pub(super) mod notes;
 mod pooler;
 pub(super) mod progress;
+pub(super) mod query;
 pub(super) mod read;
 pub(super) mod session;
 pub(super) mod statement;

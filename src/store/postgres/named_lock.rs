@@ -16,6 +16,20 @@ use super::session::Store;
 use super::statement::bare;
 use crate::error::{Error, ExitStatus, Result};
 
+queries! {
+    // Disables the timeouts that would end this transaction. Which of them exist depends on the server version.
+    LAST = ["
+        SELECT set_config(s.name, CASE s.name WHEN 'application_name' THEN 'whizbang-cli lock' ELSE '0' END, true)
+        FROM pg_settings AS s
+        WHERE s.name IN ('idle_in_transaction_session_timeout', 'transaction_timeout', 'application_name')"];
+
+    // Tries to take a named lock for the transaction. The two-key form cannot collide with the service's one-key locks.
+    // $1 name
+    TRY = ["SELECT pg_try_advisory_xact_lock(hashtext('whizbang-cli'), hashtext($1)) AS held"];
+
+    PING = ["SELECT 1 AS here"];
+}
+
 /// How long a live server may take to answer a ping.
 const PING_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -44,13 +58,13 @@ impl Store {
         // The level is explicit because a default of repeatable read would hold a snapshot.
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED READ ONLY";
         sqlx::raw_sql(begin).execute(&mut connection).await.map_err(|error| failure(doing, error))?;
-        let lasting = bare(sql!("postgres/named_lock/last.sql"));
+        let lasting = bare(LAST);
         lasting.execute(&mut connection).await.map_err(|error| failure(doing, error))?;
         let mut names = names.to_vec();
         names.sort();
         names.dedup();
         for name in names {
-            let row = bare(sql!("postgres/named_lock/try.sql"))
+            let row = bare(TRY)
                 .bind(name.clone())
                 .fetch_one(&mut connection)
                 .await
@@ -66,7 +80,7 @@ impl Store {
 impl NamedLock {
     /// Fails with unavailable (8) if the connection was lost, and the locks with it.
     pub async fn still_held(&mut self) -> Result<()> {
-        let ask = bare(sql!("postgres/named_lock/ping.sql")).execute(&mut self.connection);
+        let ask = bare(PING).execute(&mut self.connection);
         match tokio::time::timeout(PING_TIMEOUT, ask).await {
             Ok(Ok(_)) => Ok(()),
             _ => Err(Error::new(

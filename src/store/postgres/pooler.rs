@@ -10,6 +10,11 @@ use super::statement::bare;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::SslMode;
 
+queries! {
+    // Whether our start-up setting reached the server, which means that there is no pooler.
+    DIRECT = ["SELECT current_setting('whizbang.direct', true) = 'yes' AS direct"];
+}
+
 impl Store {
     /// Whether the connection goes straight to the server.
     ///
@@ -29,10 +34,7 @@ impl Store {
             _ => connect::open(&target, limit).await?.connection,
         };
         let doing = "learn whether a pooler stands between";
-        let row = bare(sql!("postgres/session/direct.sql"))
-            .fetch_one(&mut connection)
-            .await
-            .map_err(|error| failure(doing, error))?;
+        let row = bare(DIRECT).fetch_one(&mut connection).await.map_err(|error| failure(doing, error))?;
         let direct: Option<bool> = row.try_get("direct").map_err(|error| failure(doing, error))?;
         // A failure to close the connection is harmless.
         let _ = connection.close().await;

@@ -1,16 +1,16 @@
 //! The read-only transaction, and the decoding of rows.
 
 use std::fmt;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures_util::TryStreamExt;
 use sqlx::postgres::{PgConnection, PgRow};
-use sqlx::{AssertSqlSafe, FromRow, Row};
-use tracing::debug;
+use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::ahead::Answers;
-use super::batch::Inline;
+use super::argument::ServiceName;
+use super::batch::Queue;
 use super::depth::Bounds;
 use super::failure::failure;
 use super::found::Capabilities;
@@ -18,7 +18,7 @@ use super::notes::Notes;
 use super::session::{Fit, Limits, settings};
 use super::statement::Statement;
 use crate::domain::tools::instant::Instant as Time;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 
 /// A transaction in which the server itself refuses every change, and which is always rolled back.
 ///
@@ -42,8 +42,7 @@ pub struct ReadTx<'c> {
     pub(in crate::store) capabilities: Capabilities,
     pub(in crate::store) fit: Fit,
     pub(in crate::store) now: Time,
-    /// Transaction settings that have not been sent yet. If possible, they go with the first statement.
-    pub(in crate::store) settings: String,
+    pub(in crate::store) queue: Queue,
     /// Prefetched results.
     pub(in crate::store) answers: Answers,
     /// A failure aborted the transaction.
@@ -187,35 +186,26 @@ impl ReadTx<'_> {
         self.broken
     }
 
-    /// Our SQL as this schema needs it.
-    pub(super) fn fitted(&self, sql: &str) -> String {
-        (self.fit)(sql, &self.capabilities)
+    /// The service's schema, as an argument.
+    pub(in crate::store) fn service(&self) -> ServiceName {
+        ServiceName(self.capabilities.service.clone())
     }
 
     /// Converts a driver error and marks the transaction as aborted.
     pub(super) fn abort_with(&mut self, doing: &str, error: sqlx::Error) -> Error {
         self.broken = true;
+        self.queue = Queue::default();
         failure(doing, error)
     }
 
     /// Sets the timeout for each later statement.
     pub async fn limit(&mut self, limit: Duration) -> Result<()> {
-        self.batch("set a time limit", [Inline::limit(limit)]).await.map(drop)
-    }
-
-    /// Sends the transaction's settings if they are still pending.
-    pub(in crate::store) async fn settle(&mut self) -> Result<()> {
-        let settings = std::mem::take(&mut self.settings);
-        if !settings.is_empty() {
-            let settled = sqlx::raw_sql(AssertSqlSafe(settings)).execute(&mut *self.connection).await;
-            settled.map_err(|error| self.abort_with("begin a transaction", error))?;
-        }
-        Ok(())
+        self.batch("set a time limit", [Statement::limit(limit)]).await.map(drop)
     }
 
     /// Queues the settings again after the transaction has ended, because the next batch runs as its own transaction.
     pub(in crate::store) fn settle_again(&mut self, limits: Limits) {
-        self.settings = settings(&self.capabilities, limits);
+        self.queue = settings(&self.capabilities, limits);
     }
 
     /// All rows of a statement. `doing` completes "could not ..".
@@ -235,7 +225,7 @@ impl ReadTx<'_> {
         read_ids(doing, &self.raw_rows(doing, statement).await?)
     }
 
-    /// Streams rows to `take`, so that they are never all in memory.
+    /// Streams rows to `take`, so that they are never all in memory. They come in binary, which is faster to read.
     pub(in crate::store) async fn each<T>(
         &mut self,
         doing: &str,
@@ -245,9 +235,11 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        let mut rows = self.prepare(doing, statement).await?.fetch(&mut *self.connection);
+        self.flush(doing).await?;
+        let query = statement.into_bound(self.fit, &self.capabilities).into_query();
+        let mut rows = query.map_err(|error| failure(doing, error))?.fetch(&mut *self.connection);
         while let Some(row) = rows.try_next().await.map_err(|error| {
-            self.broken = true;
+            (self.broken, self.queue) = (true, Queue::default());
             failure(doing, error)
         })? {
             take(T::from_row(&row).map_err(|error| failure(doing, error))?);
@@ -287,12 +279,7 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        let query = self.prepare(doing, statement).await?;
-        let begun = Instant::now();
-        let row =
-            query.fetch_one(&mut *self.connection).await.map_err(|error| self.abort_with(doing, error))?;
-        debug!(rows = 1, elapsed = ?begun.elapsed(), "{doing}");
-        T::from_row(&row).map_err(|error| failure(doing, error))
+        self.optional(doing, statement).await?.ok_or_else(|| failure(doing, sqlx::Error::RowNotFound))
     }
 
     /// The first row of a statement, if any.
@@ -304,14 +291,8 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        let query = self.prepare(doing, statement).await?;
-        let begun = Instant::now();
-        let row = query
-            .fetch_optional(&mut *self.connection)
-            .await
-            .map_err(|error| self.abort_with(doing, error))?;
-        debug!(rows = usize::from(row.is_some()), elapsed = ?begun.elapsed(), "{doing}");
-        row.map(|row| T::from_row(&row).map_err(|error| failure(doing, error))).transpose()
+        let rows = self.raw_rows(doing, statement).await?;
+        rows.first().map(|row| T::from_row(row).map_err(|error| failure(doing, error))).transpose()
     }
 
     /// Like [`rows`](Self::rows), but returns `None` after half a second. Use it for optional information.
@@ -336,29 +317,8 @@ impl ReadTx<'_> {
     where
         T: for<'r> FromRow<'r, PgRow>,
     {
-        self.control(doing, sql!("postgres/session/within_begin.sql")).await?;
-        if let Some(limit) = limit {
-            self.batch("set a time limit", [Inline::limit(limit)]).await?;
-        }
-        let rows = self.rows(doing, statement).await;
-        match &rows {
-            Err(error) if error.status() != ExitStatus::Timeout => {}
-            // Roll back after success too, to restore the previous timeout.
-            _ => self.control(doing, sql!("postgres/session/within_end.sql")).await?,
-        }
-        match rows {
-            Err(error) if error.status() == ExitStatus::Timeout => Ok(None),
-            rows => rows.map(Some),
-        }
-    }
-
-    /// Runs a transaction control statement.
-    pub(in crate::store) async fn control(&mut self, doing: &str, sql: &'static str) -> Result<()> {
-        self.settle().await?;
-        let done = sqlx::raw_sql(sql).execute(&mut *self.connection).await;
-        // Rolling back to a savepoint makes the transaction usable again.
-        self.broken = false;
-        done.map(drop).map_err(|error| self.abort_with(doing, error))
+        let [rows] = self.batch_within(doing, limit, [statement]).await?;
+        rows.map(|rows| read(doing, &rows)).transpose()
     }
 
     /// Returns undecoded rows.
@@ -367,11 +327,7 @@ impl ReadTx<'_> {
         doing: &str,
         statement: Statement,
     ) -> Result<Vec<PgRow>> {
-        let query = self.prepare(doing, statement).await?;
-        let begun = Instant::now();
-        let rows =
-            query.fetch_all(&mut *self.connection).await.map_err(|error| self.abort_with(doing, error))?;
-        debug!(rows = rows.len(), elapsed = ?begun.elapsed(), "{doing}");
+        let [rows] = self.batch(doing, [statement]).await?;
         Ok(rows)
     }
 }

@@ -10,18 +10,25 @@ use sqlx::postgres::{PgConnection, PgRow};
 use sqlx::{AssertSqlSafe, Connection, FromRow};
 
 use super::ahead::Answers;
-use super::batch::Inline;
-use super::depth::{Bounds, Depth};
+use super::argument::constant;
+use super::batch::Queue;
+use super::depth::{Bounds, Cut, Depth};
 use super::failure::failure;
 use super::found::Capabilities;
 use super::names::quoted;
 use super::notes::Notes;
 use super::progress::{Backend, Progress};
+use super::query::Query;
 use super::read::ReadTx;
+use super::statement::with_literals;
 use crate::domain::scope::Scope;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::settings::ConnectTarget;
+
+queries! {
+    SETTINGS = [sql!("postgres/session/settings.sql")];
+}
 
 /// Time limits of the connection and of each statement.
 #[derive(Clone, Copy, Debug)]
@@ -49,13 +56,13 @@ impl Trust {
 }
 
 /// Rewrites our SQL for a schema with these capabilities.
-pub(in crate::store) type Fit = fn(&str, &Capabilities) -> String;
+pub(in crate::store) type Fit = fn(&str, &Capabilities, Option<Cut>) -> String;
 
 /// Detects the schema's capabilities at the start of a transaction, and adapts statements to them.
 #[derive(Clone, Copy)]
 pub(in crate::store) struct Probe {
     /// Returns [`TransactionStart`], followed by the rows that `choose` reads.
-    pub question: &'static str,
+    pub question: Query,
     /// Picks the capabilities of the named service, or else of the only one.
     pub choose: fn(&[PgRow], Option<&str>) -> Result<Capabilities, sqlx::Error>,
     pub fit: Fit,
@@ -252,9 +259,9 @@ impl Store {
         };
         let (now, backend, capabilities) = learn(connection, begin, *probe, schema).await?;
         unknown.extend(capabilities.unknown.iter().cloned());
-        let settings = settings(&capabilities, limits);
+        let queue = settings(&capabilities, limits);
         let mut tx = ReadTx {
-            settings,
+            queue,
             connection,
             capabilities,
             fit: probe.fit,
@@ -265,7 +272,7 @@ impl Store {
             denied: denied.clone(),
         };
         if access == Access::Write {
-            tx.settle().await?;
+            tx.flush("begin a transaction").await?;
         }
         progress.opened(backend);
         *server_now = Some(now);
@@ -308,7 +315,7 @@ pub(in crate::store) async fn learn(
     schema: Option<&str>,
 ) -> Result<(Instant, Backend, Capabilities)> {
     let doing = "begin a transaction";
-    let ask = format!("{begin}{}", probe.question);
+    let ask = format!("{begin}{}", probe.question.text());
     let rows = sqlx::raw_sql(AssertSqlSafe(ask)).fetch_all(connection).await;
     let rows = rows.map_err(|error| failure(doing, error))?;
     let Some((begun, relations)) = rows.split_first() else {
@@ -333,13 +340,19 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
     path
 }
 
-/// The SQL that applies the transaction-local settings. It is sent with the first statement.
-pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) -> String {
-    Inline::new(sql!("postgres/session/settings.sql"))
-        .name(&search_path(capabilities))
-        .name(&setting(limits.statement))
-        .name(&setting(limits.lock))
-        .text()
+/// Queues the transaction-local settings.
+///
+/// This is the only place where a name from the catalog is written into SQL as a value. Binding it would add two round
+/// trips to every transaction.
+pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) -> Queue {
+    let values = [
+        &search_path(capabilities),
+        &setting(limits.statement),
+        &setting(limits.lock),
+        &capabilities.service,
+    ];
+    let literals = values.map(|value| constant(value));
+    Queue::starting_with(with_literals(&SETTINGS.text(), &literals))
 }
 
 fn setting(limit: Duration) -> String {

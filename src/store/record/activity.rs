@@ -8,6 +8,19 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    COUNTS = [sql!("record/activity/counts.sql")];
+
+    // The operations on a service that wait for an approval, are planned or under way, latest first.
+    // $1 service  $2 limit
+    OPEN = ["
+        SELECT o.operation_id, o.action, o.state, o.actor, o.started_at, o.matched, o.done, o.skipped, o.failed, o.pending
+        FROM whizbang_operator.operations AS o
+        WHERE o.service = $1 AND o.state IN ('awaiting-approval', 'planned', 'running') AND o.settled_at IS NULL
+        ORDER BY o.started_at DESC, o.operation_id DESC
+        LIMIT $2"];
+}
+
 /// Operations with the same action and state, and the totals of their items.
 #[derive(Clone, Debug, FromRow)]
 pub struct OperationCount {
@@ -26,7 +39,7 @@ pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount
         return Ok(None);
     }
     let service = tx.capabilities().service.clone();
-    let count = statement(sql!("record/activity/counts.sql")).bind(service);
+    let count = statement(COUNTS).bind(service);
     tx.rows("count the operations", count).await.map(Some)
 }
 
@@ -53,6 +66,6 @@ pub async fn open_operations(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<V
         return Ok(None);
     }
     let service = tx.capabilities().service.clone();
-    let list = statement(sql!("record/activity/open.sql")).bind(service).bind(limit);
+    let list = statement(OPEN).bind(service).bind(limit);
     tx.rows("look at the operations", list).await.map(Some)
 }

@@ -16,6 +16,53 @@ use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
+use crate::store::record::bulk::STOP;
+
+queries! {
+    // Lists the approval rules.
+    RULES = ["
+        SELECT p.action, p.environment, p.over_items
+        FROM whizbang_operator.policy AS p
+        ORDER BY p.action = 'any', p.action, p.environment"];
+
+    // Whether the policy wants a second person for one item.
+    // $1 action  $2 what the profile calls the environment
+    NEEDED = ["SELECT whizbang_operator.needs_approval($1, $2, 1) AS needed"];
+
+    // Adds or replaces an approval rule.
+    // $1 action  $2 environment  $3 how many items one person may do alone
+    SET_RULE = ["
+        INSERT INTO whizbang_operator.policy AS p (action, environment, over_items) VALUES ($1, $2, $3)
+        ON CONFLICT (action, environment) DO UPDATE SET over_items = excluded.over_items"];
+
+    // Removes an approval rule.
+    // $1 action  $2 environment
+    DROP_RULE = ["
+        DELETE FROM whizbang_operator.policy AS p WHERE p.action = $1 AND p.environment = $2"];
+
+    // Lets an operation proceed without its required approval. Our schema marks it permanently.
+    // $1 operation
+    BREAK_GLASS = ["
+        UPDATE whizbang_operator.operations AS o SET
+            glass_broken_at = clock_timestamp(),
+            state = CASE o.state WHEN 'awaiting-approval' THEN 'planned' ELSE o.state END
+        WHERE o.operation_id = $1 AND o.glass_broken_at IS NULL"];
+
+    // Records the items of an operation that is not about messages.
+    // $1 operation  $2 names
+    PROPOSE = ["
+        INSERT INTO whizbang_operator.items (operation_id, ordinal, named)
+        SELECT $1, item.place - 1, item.named
+        FROM unnest($2::text[]) WITH ORDINALITY AS item (named, place)"];
+
+    // Consumes an operation's approval.
+    // $1 operation
+    USE = ["SELECT whizbang_operator.use_approval($1)"];
+
+    // Approves or rejects a plan.
+    // $1 operation  $2 digest of the plan that was looked at  $3 approved or rejected  $4 who decides and why
+    DECIDE = ["SELECT whizbang_operator.decide_operation($1, $2, $3, $4) AS sequence"];
+}
 
 /// Describes operations that need a second person's approval. Only the policy's owner may change rules.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
@@ -30,7 +77,7 @@ pub struct Rule {
 
 pub async fn rules(tx: &mut ReadTx<'_>) -> Result<Vec<Rule>> {
     tx.capabilities().require_approvals()?;
-    tx.rows("read the policy", statement(sql!("record/approvals/rules.sql"))).await
+    tx.rows("read the policy", statement(RULES)).await
 }
 
 #[derive(FromRow)]
@@ -42,26 +89,20 @@ struct ApprovalNeeded {
 /// because our schema checks only once it knows the number of items.
 pub async fn needed(tx: &mut ReadTx<'_>, action: Action, environment: Option<&str>) -> Result<bool> {
     tx.capabilities().require_approvals()?;
-    let ask = statement(sql!("record/approvals/needed.sql"))
-        .bind(action.name())
-        .bind(environment.map(str::to_owned));
+    let ask = statement(NEEDED).bind(action.name()).bind(environment.map(str::to_owned));
     let answer: ApprovalNeeded = tx.row("read the policy", ask).await?;
     Ok(answer.needed)
 }
 
 /// Adds a rule, replacing any for the same action and environment.
 pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
-    let set = statement(sql!("record/approvals/set_rule.sql"))
-        .bind(rule.action.clone())
-        .bind(rule.environment.clone())
-        .bind(rule.over_items);
+    let set =
+        statement(SET_RULE).bind(rule.action.clone()).bind(rule.environment.clone()).bind(rule.over_items);
     tx.execute("set the rule", set).await.map(drop)
 }
 
 pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
-    let take = statement(sql!("record/approvals/drop_rule.sql"))
-        .bind(action.to_owned())
-        .bind(environment.to_owned());
+    let take = statement(DROP_RULE).bind(action.to_owned()).bind(environment.to_owned());
     tx.execute("take away the rule", take).await.map(drop)
 }
 
@@ -85,7 +126,7 @@ impl Decision {
 
 /// Lets the transaction's operation proceed without its required approval, and marks it permanently.
 pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
-    let break_glass = statement(sql!("record/approvals/break_glass.sql")).bind(tx.operation_id());
+    let break_glass = statement(BREAK_GLASS).bind(tx.operation_id());
     tx.execute("go on without an approval", break_glass).await.map(drop)
 }
 
@@ -95,9 +136,7 @@ impl Store {
     pub async fn propose(&mut self, request: &Request) -> Result<Plan> {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
-            let name = statement(sql!("record/approvals/propose.sql"))
-                .bind(request.operation_id)
-                .bind(request.named.clone());
+            let name = statement(PROPOSE).bind(request.operation_id).bind(request.named.clone());
             tx.execute("note what it is about", name).await?;
             let plan = bulk::keep(tx).await?;
             operations::append_audit(tx).await?;
@@ -140,7 +179,7 @@ impl Store {
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<T> {
         let begin = async |tx: &mut AuditedTx<'_>| {
-            let use_it = statement(sql!("record/approvals/use.sql")).bind(tx.operation_id());
+            let use_it = statement(USE).bind(tx.operation_id());
             tx.execute("use the approval", use_it).await?;
             let begun = work(tx).await?;
             bulk::append_audit(tx, &with(by, "begun", json!(true))).await?;
@@ -175,10 +214,10 @@ impl Store {
         let decide = async |tx: &mut AuditedTx<'_>| {
             tx.learn_xid().await?;
             if decision == Decision::Rejected {
-                let stop = statement(sql!("record/bulk/stop.sql")).bind(tx.operation_id());
+                let stop = statement(STOP).bind(tx.operation_id());
                 tx.execute("wait for the chunks that are on their way", stop).await?;
             }
-            let decide = statement(sql!("record/approvals/decide.sql"))
+            let decide = statement(DECIDE)
                 .bind(tx.operation_id())
                 .bind(digest.to_owned())
                 .bind(decision.name())

@@ -13,10 +13,30 @@ use crate::domain::tools::glob::Glob;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::ahead::IN_TIME;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters::any;
+
+queries! {
+    LIST = [sql!("record/audit/list.sql")];
+    ITEMS = [sql!("record/audit/items.sql")];
+    RECORDS = [sql!("record/audit/records.sql")];
+
+    // The expected and the actual end of the chain.
+    HEAD = ["
+        SELECT h.sequence, h.hash, (SELECT max(a.sequence) FROM whizbang_operator.audit AS a) AS last
+        FROM whizbang_operator.audit_head AS h"];
+
+    DIFFERENCES = [sql!("record/audit/differences.sql")];
+
+    // The oldest operation without an audit record.
+    UNRECORDED = ["
+        SELECT o.operation_id
+        FROM whizbang_operator.operations AS o
+        WHERE NOT EXISTS (SELECT FROM whizbang_operator.audit AS a WHERE a.operation_id = o.operation_id)
+        ORDER BY o.started_at, o.operation_id
+        LIMIT 1"];
+}
 
 /// Selects operations. An empty list matches everything.
 #[derive(Clone, Debug, Default)]
@@ -90,7 +110,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Operation>> {
     tx.capabilities().require_operator_schema()?;
-    let list = statement(sql!("record/audit/list.sql"))
+    let list = statement(LIST)
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
         .bind(limit)
@@ -152,11 +172,7 @@ pub async fn items(
     bodies: bool,
     results: &[String],
 ) -> Result<Vec<Item>> {
-    let items = statement(sql!("record/audit/items.sql"))
-        .bind(operation)
-        .bind(limit)
-        .bind(bodies)
-        .bind(any(results.to_vec()));
+    let items = statement(ITEMS).bind(operation).bind(limit).bind(bodies).bind(any(results.to_vec()));
     tx.rows("read the items of the operation", items).await
 }
 
@@ -192,7 +208,7 @@ pub async fn records(
 ) -> Result<Vec<Record>> {
     tx.capabilities().require_operator_schema()?;
     let since = since.map(|bound| bound.fix(tx.now()));
-    let records = statement(sql!("record/audit/records.sql")).bind(after).bind(since).bind(limit);
+    let records = statement(RECORDS).bind(after).bind(since).bind(limit);
     tx.rows("read the audit", records).await
 }
 
@@ -210,7 +226,7 @@ pub struct Head {
 /// The head of the chain, or `None` if somebody deleted it.
 pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<Head>> {
     tx.capabilities().require_approvals()?;
-    tx.optional("read the head of the audit", statement(sql!("record/audit/head.sql"))).await
+    tx.optional("read the head of the audit", statement(HEAD)).await
 }
 
 /// An audit record that disagrees with the stored data.
@@ -232,7 +248,7 @@ pub async fn difference(
     (first, last): (i64, i64),
     right: Option<i64>,
 ) -> Result<Option<Difference>> {
-    let compare = statement(sql!("record/audit/differences.sql")).bind(first).bind(last).bind(right);
+    let compare = statement(DIFFERENCES).bind(first).bind(last).bind(right).bind(None::<i32>);
     tx.optional("compare the audit with the operations", compare).await
 }
 
@@ -245,14 +261,9 @@ pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(Head, Vec<Re
     Ok(read(DOING, &head)?.pop().map(|head| (head, records)))
 }
 
-fn ask_end(count: i32) -> [Inline; 2] {
-    let records = Inline::new(sql!("record/audit/records.sql"));
-    [Inline::new(sql!("record/audit/head.sql")), records.answer(&before(count)).nulls(1).int(count)]
-}
-
-/// The query for the sequence number `count` records before the end.
-fn before(count: i32) -> Inline {
-    Inline::new(sql!("record/audit/before.sql")).int(count)
+fn ask_end(count: i32) -> [Statement; 2] {
+    let last = statement(RECORDS).bind(None::<i64>).bind(None::<Instant>).bind(count);
+    [statement(HEAD), last]
 }
 
 /// Runs [`difference`] on the last `count` records. Returns `None` after half a second.
@@ -262,25 +273,25 @@ pub async fn difference_at_end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option
     found.map(|found| Ok(read(DOING, &found)?.pop())).transpose()
 }
 
-fn ask_difference(count: i32) -> Inline {
+fn ask_difference(count: i32) -> Statement {
     // Trust the prune records of the whole chain, because only its end was verified here.
-    let compare = Inline::new(sql!("record/audit/differences.sql"));
-    compare.answer(&before(count - 1)).answer(&before(0)).nulls(1)
+    let compare = statement(DIFFERENCES);
+    compare.bind(None::<i64>).bind(None::<i64>).bind(None::<i64>).bind(count)
 }
 
 /// The queries of [`end`] and [`difference_at_end`]. Prefetch them last, because they limit later statements to half a
 /// second.
-pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Inline> {
+pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
     if !tx.capabilities().approvals {
         return Vec::new();
     }
     let end = ask_end(count).into_iter();
-    end.chain([Inline::limit(IN_TIME), ask_difference(count)]).collect()
+    end.chain([Statement::limit(IN_TIME), ask_difference(count)]).collect()
 }
 
 /// The oldest operation without an audit record.
 pub async fn unrecorded(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
-    let unrecorded = statement(sql!("record/audit/unrecorded.sql"));
+    let unrecorded = statement(UNRECORDED);
     let found: Vec<Uuid> = tx.ids("look for operations without record", unrecorded).await?;
     Ok(found.first().copied())
 }

@@ -128,7 +128,7 @@ impl Store {
             operations::start(tx, request).await?;
             operations::append_audit(tx).await
         };
-        Ok(self.transact(request, Mode::Apply, begin).await.map(drop)?)
+        Ok(self.transact(request, Mode::Apply, begin).await?)
     }
 
     /// Ends an operation from [`begin_operation`](Self::begin_operation) and writes its audit record.

@@ -26,14 +26,126 @@ use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::read;
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::filters::{self, FilterContext, on_dead_letters, on_work_rows};
+use crate::store::service::filters::{self, FilterContext};
+use crate::store::service::fragments::{PASSING, around_work_rows};
 use crate::store::service::judged;
 use crate::store::service::writes::dispositions;
+
+queries! {
+    // Takes the lock of share.sql exclusively, which waits for running chunks.
+    // $1 operation
+    pub(in crate::store) STOP = ["
+        SELECT pg_advisory_xact_lock(hashtext('whizbang_operator.operation'), hashtext($1::uuid::text))"];
+
+    // Stores a batch of ids as members, in the given order. They are resolved when their turn comes. Negative ordinals
+    // stage them for order_ids_to_promote.sql.
+    // $1 operation  $2 ids  $3 ordinal of the first
+    CHOOSE_IDS = ["
+        INSERT INTO whizbang_operator.members (operation_id, ordinal, id)
+        SELECT $1, $3::int + given.ordinal::int - 1, given.id
+        FROM unnest($2::uuid[]) WITH ORDINALITY AS given (id, ordinal)"];
+
+    ORDER_IDS_TO_PROMOTE = [sql!("record/bulk/order_ids_to_promote.sql")];
+    ORDER_IDS_OF_DEAD_LETTERS = [sql!("record/bulk/order_ids_of_dead_letters.sql")],
+        needs: ["wh_dead_letters"];
+    CHOOSE_IDS_OF_DEAD_LETTERS = [sql!("record/bulk/choose_ids_of_dead_letters.sql")],
+        needs: ["wh_dead_letters"];
+    CHOOSE_QUARANTINED = [sql!("record/bulk/choose_quarantined.sql")];
+    CHOOSE_TAILS = [sql!("record/bulk/choose_tails.sql")];
+
+    // Stores an operation's done items as the members of its undo. They are in reverse order, so that a stream does not run
+    // until its head is restored. An ordinal n becomes -1 - n, which shows which item was undone (record/undo/items.sql).
+    // $1 operation  $2 the operation to take back  $3 whether its items are named by their message rather than their dead letter
+    CHOOSE_DONE = ["
+        INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, stream_id)
+        SELECT $1, -1 - i.ordinal, CASE WHEN $3 THEN i.message_id ELSE i.dead_letter_id END, i.source_table, i.stream_id
+        FROM whizbang_operator.items AS i
+        WHERE i.operation_id = $2 AND i.result = 'done'"];
+
+    CHOOSE_DEAD_LETTERS = [PASSING, sql!("record/bulk/choose_dead_letters.sql")], needs: ["wh_dead_letters"];
+    CHOOSE_MESSAGES = [PASSING, sql!("record/bulk/choose_messages.sql")], needs: ["wh_dead_letters"];
+    CHOOSE_SWEPT = [PASSING, sql!("record/bulk/choose_swept.sql")], needs: ["wh_dead_letters"];
+
+    // Like choose_dead_letters.sql, for dead letters that were given up or recovered. The filter's minimum age also applies
+    // to the recovery.
+    // $18 operation
+    CHOOSE_FINISHED = [PASSING, "
+        INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
+        SELECT $18, row_number() OVER (ORDER BY d.stream_id, d.source_id, d.dead_letter_id) - 1, d.dead_letter_id, d.source_table,
+               d.source_id, d.stream_id
+        FROM passing AS d
+        WHERE d.recovered_at < $11 OR d.recovered_at IS NULL AND d.recovery_status IN (3, 4)"],
+        needs: ["wh_dead_letters"];
+
+    // Stores the dead letters that a purge deleted as members.
+    // $1 operation  $2 the purge
+    CHOOSE_PURGED = ["
+        INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
+        SELECT $1, row_number() OVER (ORDER BY i.ordinal) - 1, i.dead_letter_id, i.source_table, i.message_id, i.stream_id
+        FROM whizbang_operator.items AS i
+        WHERE i.operation_id = $2 AND i.result = 'done' AND i.dead_letter_id IS NOT NULL"];
+
+    // The rows of one work table that the enclosing statement stores as members.
+    WORK_ROW_KEYS = around_work_rows(sql!("record/bulk/choose_work_rows.sql"), "
+        SELECT p.source_table, p.message_id, p.stream_id, p.created_at
+        FROM passing AS p", ") AS c");
+
+    // Removes and returns all members of an operation that runs in one transaction.
+    // $1 operation
+    TAKE_ALL = ["
+        DELETE FROM whizbang_operator.members AS m
+        WHERE m.operation_id = $1
+        RETURNING m.ordinal, m.id, CASE WHEN m.message_id = m.id THEN m.source_table END AS work_table"];
+
+    // Finishes planning an operation. Our schema counts the members, computes the plan's digest and decides whether it
+    // needs approval.
+    // $1 operation  $2 parameters
+    PLAN = ["
+        UPDATE whizbang_operator.operations AS o SET state = 'planned', parameters = $2
+        WHERE o.operation_id = $1
+        RETURNING o.matched AS members, o.plan_digest AS digest, o.state = 'awaiting-approval' AS awaits"];
+
+    // Starts a chunk by taking the operation's lock in shared mode, before any other lock. Ending the operation then waits
+    // for running chunks, and new chunks wait for the end. The two-key form avoids the service's one-key locks. Parallel
+    // scans are disabled so that a chunk takes no extra CPUs from the service.
+    // $1 operation
+    SHARE = ["
+        SELECT pg_advisory_xact_lock_shared(hashtext('whizbang_operator.operation'), hashtext($1::uuid::text)),
+               set_config('max_parallel_workers_per_gather', '0', true)"];
+
+    CLAIM = [sql!("record/bulk/claim.sql")];
+
+    // Ends an operation and marks its remaining members as cancelled.
+    // $1 operation
+    CANCEL = ["
+        SELECT whizbang_operator.leave_undone($1, 'cancelled', 'the operation was cancelled before it came to this')"];
+
+    // Removes a chunk's members from the remaining work. The redundant range is for the planner, which does not know how
+    // many members remain and would otherwise read them all.
+    // $1 operation  $2 ordinals  $3 the first  $4 the last
+    TAKE_OUT = ["
+        DELETE FROM whizbang_operator.members AS m
+        WHERE m.operation_id = $1 AND m.ordinal = ANY ($2) AND m.ordinal BETWEEN $3 AND $4"];
+
+    END_CHUNK = [sql!("record/bulk/end_chunk.sql")];
+
+    // Locks an operation. Returns no row if it has ended.
+    // $1 operation
+    LOCK_OPERATION = ["
+        SELECT o.operation_id
+        FROM whizbang_operator.operations AS o
+        WHERE o.operation_id = $1 AND o.state IN ('awaiting-approval', 'planned', 'running')
+        FOR NO KEY UPDATE"];
+
+    // Appends the record of a chunk to the audit chain.
+    // $1 operation  $2 chunk (null: a record of the whole)  $3 who did it and why
+    APPEND_AUDIT = ["SELECT whizbang_operator.append_audit_of_chunk($1, $2, $3) AS sequence"];
+}
 
 /// The number of ids sent per statement. There may be a million, and memory is bounded.
 const PORTION: usize = 20_000;
@@ -154,14 +266,12 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
     let choose = match members {
         Members::Ids(ids) => {
             let (note, order) = match (last_first, tx.capabilities().dead_letters()) {
-                (true, _) => {
-                    (sql!("record/bulk/choose_ids.sql"), Some(sql!("record/bulk/order_ids_to_promote.sql")))
-                }
+                (true, _) => (CHOOSE_IDS, Some(ORDER_IDS_TO_PROMOTE)),
                 (false, true) => {
-                    let order = sql!("record/bulk/order_ids_of_dead_letters.sql");
-                    (sql!("record/bulk/choose_ids_of_dead_letters.sql"), Some(order))
+                    let order = ORDER_IDS_OF_DEAD_LETTERS;
+                    (CHOOSE_IDS_OF_DEAD_LETTERS, Some(order))
                 }
-                (false, false) => (sql!("record/bulk/choose_ids.sql"), None),
+                (false, false) => (CHOOSE_IDS, None),
             };
             let mut first = if order.is_some() { i32::MIN } else { 0 };
             for portion in ids.chunks(PORTION) {
@@ -172,56 +282,37 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
             let Some(order) = order else { return Ok(ids.len() as u64) };
             statement(order).bind(operation)
         }
-        Members::Quarantined(stream) => statement(sql!("record/bulk/choose_quarantined.sql"))
-            .bind(operation)
-            .bind(tx.capabilities().service.clone())
-            .bind(stream.to_string()),
-        Members::Tails(heads, table) => statement(sql!("record/bulk/choose_tails.sql"))
+        Members::Quarantined(stream) => {
+            statement(CHOOSE_QUARANTINED).bind(operation).bind(tx.service()).bind(stream.to_string())
+        }
+        Members::Tails(heads, table) => statement(CHOOSE_TAILS)
             .bind(operation)
             .bind(heads.clone())
             .bind(table.map(|table| vec![table.wh_name()])),
         Members::DoneBy { operation: undone, by_message } => {
-            statement(sql!("record/bulk/choose_done.sql")).bind(operation).bind(*undone).bind(*by_message)
+            statement(CHOOSE_DONE).bind(operation).bind(*undone).bind(*by_message)
         }
-        Members::DeadLetters(filter) => {
-            passing(tx, on_dead_letters!("record/bulk/choose_dead_letters.sql"), filter).await?
-        }
+        Members::DeadLetters(filter) => passing(tx, CHOOSE_DEAD_LETTERS, filter).await?,
         Members::Messages(filter, came_back) => {
             let holds_older = tx.capabilities().recovery().follows_message;
-            passing(tx, on_dead_letters!("record/bulk/choose_messages.sql"), filter)
-                .await?
-                .bind(*came_back)
-                .bind(holds_older)
+            passing(tx, CHOOSE_MESSAGES, filter).await?.bind(*came_back).bind(holds_older)
         }
         Members::Swept(filter, generation) => {
             let left_alone = dispositions::left_by_sweep(tx);
-            passing(tx, on_dead_letters!("record/bulk/choose_swept.sql"), filter)
-                .await?
-                .bind(generation.clone())
-                .bind(left_alone)
+            passing(tx, CHOOSE_SWEPT, filter).await?.bind(generation.clone()).bind(left_alone)
         }
-        Members::Finished(filter) => {
-            passing(tx, on_dead_letters!("record/bulk/choose_finished.sql"), filter).await?
-        }
-        Members::Purged(purge) => {
-            statement(sql!("record/bulk/choose_purged.sql")).bind(operation).bind(*purge)
-        }
+        Members::Finished(filter) => passing(tx, CHOOSE_FINISHED, filter).await?,
+        Members::Purged(purge) => statement(CHOOSE_PURGED).bind(operation).bind(*purge),
         Members::WorkRows(filter) => {
             let admitted = judged::work_rows(tx, filter).await?;
-            let keys = on_work_rows(tx, filter, sql!("record/bulk/work_row_keys.sql"));
-            let sql = [sql!("record/bulk/choose_work_rows.sql"), &keys, ") AS c"].concat();
-            filters::work_rows(sql, filter, &admitted, tx.now()).bind(operation).bind(last_first)
+            filters::work_rows(WORK_ROW_KEYS, filter, &admitted, tx.now()).bind(operation).bind(last_first)
         }
     };
     tx.execute("choose the members", choose).await
 }
 
 /// Binds `filter` and the operation to a statement that selects dead letters.
-async fn passing(
-    tx: &mut AuditedTx<'_>,
-    choose: &'static str,
-    filter: &DeadLetterFilter,
-) -> Result<Statement> {
+async fn passing(tx: &mut AuditedTx<'_>, choose: Query, filter: &DeadLetterFilter) -> Result<Statement> {
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
     Ok(filters::dead_letters(choose, filter, &admitted, FilterContext::by(tx)).bind(tx.operation_id()))
@@ -229,7 +320,7 @@ async fn passing(
 
 /// Removes all members so that this transaction can process them. Each claim covers one work table.
 pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
-    let take = statement(sql!("record/bulk/take_all.sql")).bind(tx.operation_id());
+    let take = statement(TAKE_ALL).bind(tx.operation_id());
     let mut members: Vec<Member> = tx.rows("take the members", take).await?;
     members.sort_unstable_by_key(|member| member.ordinal);
     let of_one = members.chunk_by(|one, next| one.work_table == next.work_table);
@@ -238,8 +329,7 @@ pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
 
 /// Finishes planning the transaction's operation.
 pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
-    let keep =
-        statement(sql!("record/bulk/plan.sql")).bind(tx.operation_id()).bind(Json(tx.parameters().clone()));
+    let keep = statement(PLAN).bind(tx.operation_id()).bind(Json(tx.parameters().clone()));
     tx.row("keep the plan", keep).await
 }
 
@@ -261,12 +351,9 @@ impl Store {
             let operation = tx.operation_id();
             let doing = "claim the next items";
             // Before claiming, wait for any session that is ending the operation.
-            let share = Inline::new(sql!("record/bulk/share.sql")).id(operation);
-            let claim = Inline::new(sql!("record/bulk/claim.sql"))
-                .id(operation)
-                .int(from)
-                .int(limit)
-                .int(below.unwrap_or(i32::MAX));
+            let share = statement(SHARE).bind(operation);
+            let claim =
+                statement(CLAIM).bind(operation).bind(from).bind(limit).bind(below.unwrap_or(i32::MAX));
             let [_, claimed] = tx.batch(doing, [share, claim]).await?;
             let claimed: Vec<ClaimRow> = read(doing, &claimed)?;
             let Some(first) = claimed.first().map(|one| one.first) else { return Ok(None) };
@@ -308,10 +395,10 @@ impl Store {
     pub async fn cancel_operation(&mut self, request: &Request, by: &Attribution) -> Result<Tally> {
         self.unreserve(request, by).await?;
         self.transact(request, Mode::Apply, async |tx| {
-            let stop = statement(sql!("record/bulk/stop.sql")).bind(tx.operation_id());
+            let stop = statement(STOP).bind(tx.operation_id());
             tx.execute("wait for the chunks that are on their way", stop).await?;
             lock_operation(tx).await?;
-            let cancel = statement(sql!("record/bulk/cancel.sql")).bind(tx.operation_id());
+            let cancel = statement(CANCEL).bind(tx.operation_id());
             tx.execute("leave the rest undone", cancel).await?;
             append_audit(tx, by).await?;
             let operation = tx.operation_id();
@@ -336,17 +423,17 @@ pub(in crate::store) async fn settle(
     };
     let operation = tx.operation_id();
     let doing = "record the totals";
-    let take_out = Inline::new(sql!("record/bulk/take_out.sql"))
-        .id(operation)
-        .ints(ordinals)
-        .int(ordinals.first().copied().unwrap_or_default())
-        .int(ordinals.last().copied().unwrap_or_default());
+    let take_out = statement(TAKE_OUT)
+        .bind(operation)
+        .bind(ordinals)
+        .bind(ordinals.first().copied().unwrap_or_default())
+        .bind(ordinals.last().copied().unwrap_or_default());
     // This statement locks the operation's row until the commit, so it comes late.
-    let end = Inline::new(sql!("record/bulk/end_chunk.sql"))
-        .id(operation)
-        .int(count(ItemResult::Done))
-        .int(count(ItemResult::Skipped))
-        .int(count(ItemResult::Failed));
+    let end = statement(END_CHUNK)
+        .bind(operation)
+        .bind(count(ItemResult::Done))
+        .bind(count(ItemResult::Skipped))
+        .bind(count(ItemResult::Failed));
     let [_, totals] = tx.batch(doing, [take_out, end]).await?;
     let totals: Vec<Totals> = read(doing, &totals)?;
     let Some(totals) = totals.first() else { return Err(has_ended(operation)) };
@@ -357,7 +444,7 @@ pub(in crate::store) async fn settle(
 /// Locks the operation, unless it has ended.
 pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
     let operation = tx.operation_id();
-    let lock = statement(sql!("record/bulk/lock_operation.sql")).bind(operation);
+    let lock = statement(LOCK_OPERATION).bind(operation);
     let locked: Vec<Uuid> = tx.ids("look at the operation", lock).await?;
     if locked.is_empty() { Err(has_ended(operation)) } else { Ok(()) }
 }
@@ -370,10 +457,8 @@ fn has_ended(operation: Uuid) -> Error {
 /// Appends to the audit chain. The chain's lock must be the last that the transaction takes.
 pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>, by: &Attribution) -> Result<()> {
     tx.learn_xid().await?;
-    let append = statement(sql!("record/bulk/append_audit.sql"))
-        .bind(tx.operation_id())
-        .bind(tx.chunk())
-        .bind(Json(by.record.clone()));
+    let append =
+        statement(APPEND_AUDIT).bind(tx.operation_id()).bind(tx.chunk()).bind(Json(by.record.clone()));
     let appended = tx.raw_rows("write the audit record", append).await;
     appended.map(drop).map_err(|error| operations::audit_failure(tx, error))
 }

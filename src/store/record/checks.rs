@@ -8,8 +8,23 @@ use uuid::Uuid;
 use crate::domain::printed::command;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    PARKED_OVERDUE = [sql!("record/checks/parked_overdue.sql")];
+    APPROVALS = [sql!("record/checks/approvals.sql")];
+    INTERRUPTED = [sql!("record/checks/interrupted.sql")];
+
+    // The latest acknowledgement of each of a service's checks.
+    // $1 service
+    ACKNOWLEDGED = ["
+        SELECT DISTINCT ON (o.parameters ->> 'check') o.actor, o.reason, o.parameters
+        FROM whizbang_operator.operations AS o
+        WHERE o.service = $1 AND o.action = 'acknowledge' AND o.state = 'settled'
+        ORDER BY o.parameters ->> 'check', o.started_at DESC, o.operation_id DESC"];
+}
 
 /// Parked rows that have not moved although their time has come.
 #[derive(Clone, Copy, Debug, FromRow)]
@@ -29,8 +44,8 @@ pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<Overdue> {
 }
 
 /// The query of [`parked_overdue`], for prefetching.
-pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Inline {
-    about_service(tx, sql!("record/checks/parked_overdue.sql"))
+pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Statement {
+    about_service(tx, PARKED_OVERDUE)
 }
 
 /// Operations that await approval, and those that bypassed it within the last day.
@@ -56,10 +71,10 @@ pub async fn approvals(tx: &mut ReadTx<'_>) -> Result<Approvals> {
 }
 
 /// The query of [`approvals`], for prefetching.
-pub fn ask_approvals(tx: &ReadTx<'_>) -> Inline {
+pub fn ask_approvals(tx: &ReadTx<'_>) -> Statement {
     match tx.capabilities().approvals {
-        true => about_service(tx, sql!("record/checks/approvals.sql")),
-        false => Inline::new(""),
+        true => about_service(tx, APPROVALS),
+        false => statement(NOTHING),
     }
 }
 
@@ -81,22 +96,22 @@ pub async fn interrupted(tx: &mut ReadTx<'_>) -> Result<Vec<Interrupted>> {
 }
 
 /// The query of [`interrupted`], for prefetching.
-pub fn ask_interrupted(tx: &ReadTx<'_>) -> Inline {
+pub fn ask_interrupted(tx: &ReadTx<'_>) -> Statement {
     match tx.capabilities().approvals {
-        true => about_service(tx, sql!("record/checks/interrupted.sql")),
-        false => Inline::new(""),
+        true => about_service(tx, INTERRUPTED),
+        false => statement(NOTHING),
     }
 }
 
 /// A query of our records for this service, or an empty statement if this role may not read them.
-fn about_service(tx: &ReadTx<'_>, sql: &'static str) -> Inline {
+fn about_service(tx: &ReadTx<'_>, sql: Query) -> Statement {
     match tx.capabilities().operations_readable {
-        true => Inline::new(sql).name(&tx.capabilities().service),
-        false => Inline::new(""),
+        true => statement(sql).bind(tx.service()),
+        false => statement(NOTHING),
     }
 }
 
-async fn one<T>(tx: &mut ReadTx<'_>, doing: &str, ask: Inline) -> Result<T>
+async fn one<T>(tx: &mut ReadTx<'_>, doing: &str, ask: Statement) -> Result<T>
 where
     T: for<'r> FromRow<'r, PgRow>,
 {
@@ -122,8 +137,8 @@ pub async fn acknowledged(tx: &mut ReadTx<'_>) -> Result<Vec<Acknowledgement>> {
 }
 
 /// The query of [`acknowledged`], for prefetching.
-pub fn ask_acknowledged(tx: &ReadTx<'_>) -> Inline {
-    about_service(tx, sql!("record/checks/acknowledged.sql"))
+pub fn ask_acknowledged(tx: &ReadTx<'_>) -> Statement {
+    about_service(tx, ACKNOWLEDGED)
 }
 
 fn require_records(tx: &ReadTx<'_>) -> Result<()> {

@@ -16,6 +16,18 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::configured::unanswered;
 use crate::store::service::sagas;
 
+queries! {
+    // The text at a path in the metadata of dead letters. Those without one are omitted.
+    // $1 dead letters  $2 path, outermost key first
+    LETTER_TEXTS = ["
+        SELECT found.dead_letter_id, found.text
+          FROM (SELECT d.dead_letter_id, coalesce(d.metadata #>> $2, d.envelope -> 'metadata' #>> $2) AS text
+                  FROM wh_dead_letters AS d
+                 WHERE d.dead_letter_id = ANY ($1)) AS found
+         WHERE found.text IS NOT NULL"],
+        needs: ["wh_dead_letters"];
+}
+
 /// Maps dead letters, each given with its stream, to their sagas. Those without a configured saga are omitted.
 ///
 /// If a configured query fails, [`unanswered`] describes the error. With `may_be_unknown`, that kind of saga is
@@ -78,7 +90,7 @@ async fn texts(
     path: &[String],
 ) -> Result<Vec<(Uuid, String)>> {
     let ids: Vec<Uuid> = letters.iter().map(|(id, _)| *id).collect();
-    let ask = statement(sql!("record/sagas/letter_texts.sql")).bind(ids).bind(path.to_vec());
+    let ask = statement(LETTER_TEXTS).bind(ids).bind(path.to_vec());
     let texts: Vec<Text> = tx.rows("look for the sagas of the messages", ask).await?;
     Ok(texts.into_iter().map(|text| (text.dead_letter_id, text.text)).collect())
 }

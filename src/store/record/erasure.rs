@@ -9,8 +9,15 @@ use crate::error::{ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::replay_owners::with_records;
 use crate::store::service::rerun::PURGE_MARKERS;
+
+queries! {
+    LEFTOVERS = [sql!("record/erasure/leftovers.sql")], needs: ["wh_stream_purge_markers", "wh_dead_letters"];
+
+    // Deletes the saved rows of purged streams.
+    // $1 the operation that erases  $2 streams
+    ERASE = ["SELECT e.stream_id, e.images FROM whizbang_operator.erase_items($1, $2::uuid[]) AS e"];
+}
 
 /// What is left of a purged stream.
 #[derive(Clone, Copy, Debug, FromRow)]
@@ -27,16 +34,14 @@ pub async fn leftovers(tx: &mut ReadTx<'_>, streams: Option<&[Uuid]>) -> Result<
     if !tx.capabilities().table(PURGE_MARKERS) {
         return Ok(Vec::new());
     }
-    let find = statement(with_records!(tx, "record/erasure/leftovers.sql"))
-        .bind(streams.map(<[Uuid]>::to_vec))
-        .bind(tx.capabilities().service.clone());
+    let find = statement(LEFTOVERS).bind(streams.map(<[Uuid]>::to_vec)).bind(tx.service());
     tx.rows("look for what is left of purged streams", find).await
 }
 
 /// Deletes the saved rows of these streams, and returns their number by stream. This locks the audit chain until the
 /// transaction ends.
 pub async fn erase_saved_rows(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
-    let erase = statement(sql!("record/erasure/erase.sql")).bind(tx.operation_id()).bind(streams.to_vec());
+    let erase = statement(ERASE).bind(tx.operation_id()).bind(streams.to_vec());
     let erased =
         tx.rows::<(Uuid, i64)>("delete the saved rows", erase).await.map_err(|error| match error.status() {
             ExitStatus::Forbidden => {

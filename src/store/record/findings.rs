@@ -16,13 +16,63 @@ use crate::domain::order::TimeOrder;
 use crate::domain::tools::bound::Bound;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::failure;
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, columns, read};
 use crate::store::postgres::session::{Access, Store};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters::any;
+
+queries! {
+    // Keeps other checks from writing an invariant's findings until this transaction ends.
+    // $1 service  $2 invariant
+    LOCK_INVARIANT = ["
+        SELECT pg_advisory_xact_lock(hashtext('whizbang-cli findings'), hashtext($1 || ' ' || $2))"];
+
+    CHECKED = [sql!("record/findings/checked.sql")];
+    RECORD = [sql!("record/findings/record.sql")];
+    LIST = [sql!("record/findings/list.sql")];
+
+    // Looks up findings by id, key or saga.
+    // $1 services  $2 ids  $3 keys and sagas
+    NAMED = ["
+        SELECT f.*, whizbang_operator.money_at_risk(f.details) AS needs_approval
+        FROM whizbang_operator.findings AS f
+        WHERE ($1::text[] IS NULL OR f.service = ANY ($1))
+          AND (f.finding_id = ANY ($2) OR f.key = ANY ($3) OR f.saga_id = ANY ($3))
+        ORDER BY f.first_seen_at, f.finding_id"];
+
+    // The history of some findings, oldest first.
+    // $1 findings
+    CHANGES = ["
+        SELECT c.finding_id, c.at, c.change, c.details, c.operation_id, o.actor, o.reason
+        FROM whizbang_operator.finding_changes AS c
+        LEFT JOIN whizbang_operator.operations AS o ON o.operation_id = c.operation_id
+        WHERE c.finding_id = ANY ($1)
+        ORDER BY c.finding_id, c.at, c.change"];
+
+    LAST_CHECKS = [sql!("record/findings/last_checks.sql")];
+
+    // Locks findings.
+    // $1 findings
+    LOCK = ["
+        SELECT f.finding_id AS id
+        FROM whizbang_operator.findings AS f
+        WHERE f.finding_id = ANY ($1)
+        ORDER BY f.finding_id
+        FOR UPDATE"];
+
+    // Records the before-images of findings.
+    // $1 operation  $2 ordinals of the items  $3 findings
+    RECORD_BEFORE = ["
+        INSERT INTO whizbang_operator.items (operation_id, ordinal, named, source_table, message_id, before)
+        SELECT $1, item.ordinal, item.id::text, 'finding', f.finding_id, to_jsonb(f)
+        FROM unnest($2::int[], $3::uuid[]) AS item (ordinal, id)
+        JOIN whizbang_operator.findings AS f ON f.finding_id = item.id"];
+
+    RESOLVE = [sql!("record/findings/resolve.sql")];
+}
 
 /// The result of checking an invariant.
 #[derive(Clone, Debug)]
@@ -84,11 +134,9 @@ async fn record(
     tx.capabilities().require_findings()?;
     let InvariantCheck { invariant, violations, .. } = checked;
     let doing = "record the findings";
-    let lock = statement(sql!("record/findings/lock_invariant.sql"))
-        .bind(service.to_owned())
-        .bind(invariant.name.clone());
+    let lock = statement(LOCK_INVARIANT).bind(service.to_owned()).bind(invariant.name.clone());
     tx.raw_rows("wait for another check of the invariant", lock).await?;
-    let run = statement(sql!("record/findings/checked.sql"))
+    let run = statement(CHECKED)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
         .bind(checked.at)
@@ -99,7 +147,7 @@ async fn record(
     if checked.verdict == Verdict::Unknown {
         return Ok(Vec::new());
     }
-    let record = statement(sql!("record/findings/record.sql"))
+    let record = statement(RECORD)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
         .bind(invariant.saga.clone())
@@ -190,7 +238,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Finding>> {
     tx.capabilities().require_findings()?;
-    let list = statement(sql!("record/findings/list.sql"))
+    let list = statement(LIST)
         .bind(after.map(|(time, _)| time))
         .bind(after.map(|(_, id)| id))
         .bind(limit)
@@ -214,17 +262,14 @@ pub async fn named(
     keys: &[String],
 ) -> Result<Vec<Finding>> {
     tx.capabilities().require_findings()?;
-    let find = statement(sql!("record/findings/named.sql"))
-        .bind(any(services.to_vec()))
-        .bind(ids.to_vec())
-        .bind(keys.to_vec());
+    let find = statement(NAMED).bind(any(services.to_vec())).bind(ids.to_vec()).bind(keys.to_vec());
     let rows: Vec<Row> = tx.rows("find the findings", find).await?;
     Ok(rows.into_iter().map(Finding::from).collect())
 }
 
 /// The history of these findings, oldest first.
 pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
-    let find = statement(sql!("record/findings/changes.sql")).bind(ids.to_vec());
+    let find = statement(CHANGES).bind(ids.to_vec());
     tx.rows("read the history of the findings", find).await
 }
 
@@ -278,16 +323,16 @@ pub async fn last_checks(tx: &mut ReadTx<'_>) -> Result<Vec<LastCheck>> {
 }
 
 /// The query of [`last_checks`], for prefetching.
-pub fn ask_last_checks(tx: &ReadTx<'_>) -> Inline {
+pub fn ask_last_checks(tx: &ReadTx<'_>) -> Statement {
     if !tx.capabilities().findings {
-        return Inline::new("");
+        return statement(NOTHING);
     }
-    Inline::new(sql!("record/findings/last_checks.sql")).name(&tx.capabilities().service)
+    statement(LAST_CHECKS).bind(tx.service())
 }
 
 /// Locks findings and returns the ids that exist.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    tx.ids("lock the findings", statement(sql!("record/findings/lock.sql")).bind(ids.to_vec())).await
+    tx.ids("lock the findings", statement(LOCK).bind(ids.to_vec())).await
 }
 
 /// Records the findings' before-images, then resolves those that are open and unchanged. Returns the resolved ids.
@@ -297,7 +342,7 @@ pub async fn resolve(
     evidence: &str,
 ) -> Result<BTreeSet<Uuid>> {
     let ids: Vec<Uuid> = items.iter().map(|(_, finding)| finding.finding_id).collect();
-    let before = statement(sql!("record/findings/record_before.sql"))
+    let before = statement(RECORD_BEFORE)
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, _)| *ordinal).collect::<Vec<_>>())
         .bind(ids.clone());
@@ -305,7 +350,7 @@ pub async fn resolve(
     if recorded != items.len() as u64 {
         return Err(Error::bug("a finding that is locked is gone"));
     }
-    let resolve = statement(sql!("record/findings/resolve.sql"))
+    let resolve = statement(RESOLVE)
         .bind(tx.operation_id())
         .bind(evidence.to_owned())
         .bind(ids)

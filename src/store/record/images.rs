@@ -6,7 +6,22 @@ use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
-use crate::store::service::columns::TableSql;
+
+queries! {
+    INBOX = [sql!("record/images/inbox.sql")], needs: ["wh_inbox_state"], tables: ["wh_inbox"];
+    WORK_ROWS = [sql!("record/images/work_rows.sql")],
+        tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
+
+    // Records complete dead letters as the before-images of items.
+    // $1 operation  $2 ordinals of the items  $3 their ids  $4 the tables that the messages came from
+    DEAD_LETTERS = ["
+        INSERT INTO whizbang_operator.items
+            (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, before)
+        SELECT $1, item.ordinal, item.id::text, item.source_table, d.source_id, d.dead_letter_id, d.stream_id, to_jsonb(d)
+        FROM unnest($2::int[], $3::uuid[], $4::text[]) AS item (ordinal, id, source_table)
+        JOIN wh_dead_letters AS d ON d.dead_letter_id = item.id"],
+        needs: ["wh_dead_letters"];
+}
 
 /// Records the complete rows as the before-images of items `ordinals`.
 pub async fn of_work_rows(
@@ -16,15 +31,15 @@ pub async fn of_work_rows(
     ids: &[Uuid],
 ) -> Result<()> {
     let halves = table == WorkTable::Inbox && tx.capabilities().split_inbox();
-    let sql = if halves { sql!("record/images/inbox.sql") } else { sql!("record/images/work_rows.sql") };
-    let sql = TableSql::on(sql, table.wh_name());
-    let record = sql.statement().bind(tx.operation_id()).bind(ordinals.to_vec()).bind(ids.to_vec());
+    let sql = if halves { INBOX } else { WORK_ROWS };
+    let record =
+        statement(sql).on(table.wh_name()).bind(tx.operation_id()).bind(ordinals.to_vec()).bind(ids.to_vec());
     tx.execute("record the rows as they were", record.bind(table.name())).await.map(drop)
 }
 
 /// Records complete dead letters as before-images. Each item is an ordinal, a dead letter id and a source table name.
 pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String)]) -> Result<()> {
-    let record = statement(sql!("record/images/dead_letters.sql"))
+    let record = statement(DEAD_LETTERS)
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, ..)| *ordinal).collect::<Vec<_>>())
         .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())

@@ -12,6 +12,12 @@ use crate::store::postgres::session::{Access, Store};
 use crate::store::postgres::statement::statement;
 use crate::store::service::capabilities::older_schema;
 
+queries! {
+    // Records who viewed message contents, if the policy requires it.
+    // $1 who looked at what, by the columns of operations  $2 how many messages; null: not known
+    RECORD = ["SELECT whizbang_operator.record_look($1, $2) AS recorded"];
+}
+
 #[derive(FromRow)]
 struct Look {
     recorded: bool,
@@ -72,7 +78,7 @@ impl Store {
             "argv": request.argv,
             "tool_version": env!("CARGO_PKG_VERSION"),
         });
-        let record = statement(sql!("record/looks/record.sql"))
+        let record = statement(RECORD)
             .bind(Json(look))
             .bind(messages.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
         let look: Look = tx.row("record who looked", record).await.map_err(|error| match error.status() {

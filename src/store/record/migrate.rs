@@ -22,6 +22,7 @@ use crate::store::postgres::ahead::Answers;
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::depth::Bounds;
 use crate::store::postgres::failure::failure;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{self, Store};
 use crate::store::postgres::statement::{bare, statement};
@@ -30,6 +31,38 @@ use crate::store::service::whizbang_schema::{self, Shape};
 
 pub use plan::script;
 pub use stand_alone::{StandAlone, Task, stand_alone};
+
+queries! {
+    FOUND = [sql!("record/migrate/found.sql")];
+
+    // The migrations that were applied, in their order.
+    APPLIED = ["
+        SELECT version, description, success, checksum, installed_on
+        FROM whizbang_operator._sqlx_migrations
+        ORDER BY version"];
+
+    LOCK = [sql!("record/migrate/lock.sql")];
+    CREATE_SCHEMA = [sql!("record/migrate/create_schema.sql")];
+
+    // Makes the migrations and their bookkeeping go into our schema. pg_temp comes last, so that a function that keeps this
+    // path never finds a caller's temporary table first.
+    ENTER = ["SELECT set_config('search_path', 'whizbang_operator, pg_temp', true)"];
+
+    // Stores the name of the stand-alone schema for create_service.sql and enter_service.sql.
+    // $1 schema
+    CHOOSE_SERVICE = ["SELECT set_config('whizbang.schema', $1, true)"];
+
+    // Creates the schema that choose_service.sql named. A DO block takes no parameters.
+    CREATE_SERVICE = ["
+        DO $$
+        BEGIN
+            EXECUTE format('CREATE SCHEMA IF NOT EXISTS %I', current_setting('whizbang.schema'));
+        END $$"];
+
+    // Makes sure that the stand-alone tables go into the schema that choose_service.sql named.
+    ENTER_SERVICE = ["
+        SELECT set_config('search_path', quote_ident(current_setting('whizbang.schema')) || ', pg_temp', true)"];
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {
@@ -107,12 +140,10 @@ fn operator() -> Migrator {
 }
 
 pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
-    let found: ExistingSchemas =
-        tx.row("look for the schemas", statement(sql!("record/migrate/found.sql"))).await?;
+    let found: ExistingSchemas = tx.row("look for the schemas", statement(FOUND)).await?;
     let mut applied: BTreeMap<i64, Applied> = BTreeMap::new();
     if found.bookkeeping_exists {
-        let rows: Vec<Applied> =
-            tx.rows("read what is applied", statement(sql!("record/migrate/applied.sql"))).await?;
+        let rows: Vec<Applied> = tx.rows("read what is applied", statement(APPLIED)).await?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
     let mut migrations: Vec<Migration> = operator()
@@ -175,17 +206,24 @@ pub async fn apply_whizbang(connection: &mut PgConnection, shape: Shape) -> Resu
 
 async fn apply_files(connection: &mut PgConnection, from: Option<Shape>, to: Shape) -> Result<()> {
     for (name, sql) in whizbang_schema::files_between(from, to) {
-        run(connection, &format!("apply {name}"), sql).await?;
+        sqlx::raw_sql(sql)
+            .execute(&mut *connection)
+            .await
+            .map_err(|error| failure(&format!("apply {name}"), error))?;
     }
     Ok(())
 }
 
-async fn run(connection: &mut PgConnection, doing: &str, sql: &'static str) -> Result<()> {
-    sqlx::raw_sql(sql).execute(connection).await.map(drop).map_err(|error| failure(doing, error))
+async fn run(connection: &mut PgConnection, doing: &str, sql: Query) -> Result<()> {
+    sqlx::raw_sql(sqlx::AssertSqlSafe(sql.text()))
+        .execute(connection)
+        .await
+        .map(drop)
+        .map_err(|error| failure(doing, error))
 }
 
 async fn lock(connection: &mut PgConnection) -> Result<()> {
-    run(connection, "wait for another `migrate run`", sql!("record/migrate/lock.sql")).await
+    run(connection, "wait for another `migrate run`", LOCK).await
 }
 
 /// Creates and migrates our schema inside the caller's transaction, where sqlx's own transactions become savepoints.
@@ -193,24 +231,24 @@ async fn create_operator(connection: &mut PgConnection, schema_exists: bool) -> 
     let doing = "create schema whizbang_operator";
     if !schema_exists {
         // Even IF NOT EXISTS requires the privilege to create the schema.
-        run(connection, doing, sql!("record/migrate/create_schema.sql")).await?;
+        run(connection, doing, CREATE_SCHEMA).await?;
     }
-    run(connection, doing, sql!("record/migrate/enter.sql")).await?;
+    run(connection, doing, ENTER).await?;
     operator().run_direct(None, connection, false).await.map_err(migration_failure)
 }
 
 /// Creates a Whizbang schema of the newest shape, or upgrades one from `from`, inside the caller's transaction.
 async fn make_whizbang(connection: &mut PgConnection, schema: &str, from: Option<Shape>) -> Result<()> {
     let doing = format!("create schema {schema}");
-    bare(sql!("record/migrate/choose_service.sql"))
+    bare(CHOOSE_SERVICE)
         .bind(schema.to_owned())
         .execute(&mut *connection)
         .await
         .map_err(|error| failure(&doing, error))?;
     if from.is_none() && schema != "public" {
-        run(connection, &doing, sql!("record/migrate/create_service.sql")).await?;
+        run(connection, &doing, CREATE_SERVICE).await?;
     }
-    run(connection, &doing, sql!("record/migrate/enter_service.sql")).await?;
+    run(connection, &doing, ENTER_SERVICE).await?;
     apply_files(connection, from, Shape::NEWEST).await
 }
 
@@ -244,11 +282,11 @@ impl Store {
         progress.opened(backend);
         progress.changing(request.operation_id);
         lock(&mut transaction).await?;
-        let settings = session::settings(&capabilities, limits);
+        let queue = session::settings(&capabilities, limits);
         let mut tx = ReadTx {
             bounds: Bounds::default(),
             denied: Default::default(),
-            settings,
+            queue,
             connection: &mut transaction,
             capabilities,
             fit: PROBE.fit,
@@ -256,7 +294,7 @@ impl Store {
             answers: Answers::default(),
             broken: false,
         };
-        tx.settle().await?;
+        tx.flush("begin a transaction").await?;
         let status = status(&mut tx).await?;
         status.require_known()?;
         let stand_alone = match with_service {
@@ -275,11 +313,11 @@ impl Store {
         }
         let service = stand_alone.as_ref().map(|made| made.schema.as_str()).or(service);
         let (now, _, capabilities) = session::learn(&mut transaction, "", PROBE, service).await?;
-        let settings = session::settings(&capabilities, limits);
+        let queue = session::settings(&capabilities, limits);
         let mut read = ReadTx {
             bounds: Bounds::default(),
             denied: Default::default(),
-            settings,
+            queue,
             connection: &mut transaction,
             capabilities,
             fit: PROBE.fit,
@@ -287,7 +325,7 @@ impl Store {
             answers: Answers::default(),
             broken: false,
         };
-        read.settle().await?;
+        read.flush("begin a transaction").await?;
         let mut tx = AuditedTx::of(read, request, Mode::Apply);
         operations::start(&mut tx, request).await?;
         let state = if refused { "refused" } else { "settled" };

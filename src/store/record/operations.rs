@@ -8,8 +8,43 @@ use uuid::Uuid;
 use crate::domain::change::{ItemResult, Outcome, Tally, Target};
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, Request};
-use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    // Starts the record of an operation.
+    START = ["
+        INSERT INTO whizbang_operator.operations (
+            operation_id, parent_id, action, service, actor, os_user, host, reason, ticket, selection, parameters, argv,
+            tool_version, era, environment
+        ) VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15)"];
+
+    // Ends an operation that has no chunks. It is a separate statement because items cannot be added afterwards.
+    // $1 operation  $2 state  $3 error  $4 parameters (null: unchanged)  $5.. totals: matched, done, skipped, failed, pending
+    SETTLE = ["
+        UPDATE whizbang_operator.operations AS o SET
+            state = $2, settled_at = clock_timestamp(), error = $3, parameters = coalesce($4, o.parameters),
+            matched = $5, done = $6, skipped = $7, failed = $8, pending = $9
+        WHERE o.operation_id = $1"];
+
+    SETTLE_ITEMS = [sql!("record/operations/settle_items.sql")];
+    RECORD_DONE = [sql!("record/operations/record_done.sql")], needs: ["wh_dead_letters"];
+
+    // Appends an operation's record to the audit chain.
+    // $1 operation
+    APPEND_AUDIT = ["SELECT whizbang_operator.append_audit($1) AS sequence"];
+
+    // The id of the current transaction.
+    TRANSACTION_ID = ["SELECT pg_current_xact_id()::text AS xid"];
+
+    // Whether a transaction committed, aborted or is still running.
+    // $1 transaction id
+    TRANSACTION_STATUS = ["SELECT pg_xact_status($1::xid8) AS status"];
+}
+
+const TOTALS: &str = "record the totals";
+const LEARN_ID: &str = "learn the transaction's id";
 
 impl AuditedTx<'_> {
     /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit chain.
@@ -23,7 +58,7 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
     let service = tx.capabilities().service.clone();
     // A migration may find no service.
     let era = if service.is_empty() { "" } else { tx.capabilities().era() };
-    let start = statement(sql!("record/operations/start.sql"))
+    let start = statement(START)
         .bind(request.operation_id)
         .bind(request.actor.within)
         .bind(request.action.name())
@@ -39,10 +74,9 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
         .bind(env!("CARGO_PKG_VERSION"))
         .bind(era)
         .bind(request.actor.environment.clone());
-    tx.execute("begin the record of the change", start)
-        .await
-        .map(drop)
-        .map_err(|error| audit_failure(tx, error))
+    tx.execute("begin the record of the change", start).await.map_err(|error| audit_failure(tx, error))?;
+    tx.parameters_recorded = *tx.parameters() == request.parameters;
+    Ok(())
 }
 
 /// Records the outcomes, totals and audit link of an operation that ran entirely in this transaction.
@@ -50,22 +84,22 @@ pub(super) async fn conclude(tx: &mut AuditedTx<'_>, ordinals: &[i32], outcomes:
     let tally = Tally::of(outcomes);
     let state = if tally.done + tally.pending == 0 { "refused" } else { "settled" };
     settle_items(tx, ordinals, outcomes).await?;
-    settle_totals(tx, tally, state, None).await?;
-    if !tx.is_dry_run() {
-        append_audit(tx).await?;
+    let totals = totals(tx, tally, state, None);
+    if tx.is_dry_run() {
+        return write(tx, totals).await;
     }
-    Ok(())
+    append_after(tx, totals.doing(TOTALS), link(tx)).await
 }
 
 /// Writes the outcomes of all items, the totals and the resolved options.
 pub(in crate::store) async fn settle(
     tx: &mut AuditedTx<'_>,
     outcomes: &[Outcome],
-    state: &str,
+    state: &'static str,
     error: Option<&str>,
 ) -> Result<()> {
     settle_items(tx, &places(outcomes), outcomes).await?;
-    settle_totals(tx, Tally::of(outcomes), state, error).await
+    write(tx, totals(tx, Tally::of(outcomes), state, error)).await
 }
 
 /// The ordinals of items that were named explicitly.
@@ -73,19 +107,22 @@ pub(super) fn places(outcomes: &[Outcome]) -> Vec<i32> {
     (0..).take(outcomes.len()).collect()
 }
 
-async fn settle_totals(tx: &mut AuditedTx<'_>, tally: Tally, state: &str, error: Option<&str>) -> Result<()> {
+fn totals(tx: &AuditedTx<'_>, tally: Tally, state: &'static str, error: Option<&str>) -> Statement {
     let count = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
-    let settle = statement(sql!("record/operations/settle.sql"))
+    statement(SETTLE)
         .bind(tx.operation_id())
-        .bind(state.to_owned())
+        .bind(state)
         .bind(error.map(str::to_owned))
-        .bind(Json(tx.parameters().clone()))
+        .bind((!tx.parameters_recorded).then(|| Json(tx.parameters().clone())))
         .bind(count(tally.matched()))
         .bind(count(tally.done))
         .bind(count(tally.skipped))
         .bind(count(tally.failed))
-        .bind(count(tally.pending));
-    tx.execute("record the totals", settle).await.map(drop).map_err(|error| audit_failure(tx, error))
+        .bind(count(tally.pending))
+}
+
+async fn write(tx: &mut AuditedTx<'_>, totals: Statement) -> Result<()> {
+    tx.execute(TOTALS, totals).await.map(drop).map_err(|error| audit_failure(tx, error))
 }
 
 #[derive(Clone, Copy, Debug, Default, FromRow)]
@@ -124,7 +161,7 @@ pub(super) async fn settle_items(
     };
     let table =
         |(_, outcome): &(i32, &Outcome)| outcome.target.as_ref().map(|target| target.source_table.clone());
-    let settle = statement(sql!("record/operations/settle_items.sql"))
+    let settle = statement(SETTLE_ITEMS)
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, _)| *ordinal).collect::<Vec<_>>())
         .bind(items.iter().map(|(_, outcome)| outcome.named.clone()).collect::<Vec<_>>())
@@ -146,7 +183,7 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
     let table = |(.., outcome): &(i32, Uuid, &Outcome)| {
         outcome.target.as_ref().map(|target| target.source_table.clone())
     };
-    let record = statement(sql!("record/operations/record_done.sql"))
+    let record = statement(RECORD_DONE)
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, ..)| *ordinal).collect::<Vec<_>>())
         .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
@@ -168,21 +205,25 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
 pub(in crate::store) async fn end(tx: &mut AuditedTx<'_>, outcomes: &[Outcome]) -> Result<()> {
     let failed = outcomes.iter().any(|outcome| outcome.result == ItemResult::Failed);
     settle(tx, outcomes, if failed { "failed" } else { "settled" }, None).await?;
-    append_audit(tx).await.map(drop)
+    append_audit(tx).await
 }
 
 /// Appends to the audit chain. The chain's lock must be the last that the transaction takes.
-pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<i64> {
-    tx.learn_xid().await?;
-    let append = statement(sql!("record/operations/append_audit.sql")).bind(tx.operation_id());
-    let record: Sequence =
-        tx.row("write the audit record", append).await.map_err(|error| audit_failure(tx, error))?;
-    Ok(record.sequence)
+pub(in crate::store) async fn append_audit(tx: &mut AuditedTx<'_>) -> Result<()> {
+    append_after(tx, statement(NOTHING), link(tx)).await
 }
 
-#[derive(FromRow)]
-struct Sequence {
-    sequence: i64,
+fn link(tx: &AuditedTx<'_>) -> Statement {
+    statement(APPEND_AUDIT).bind(tx.operation_id())
+}
+
+/// Runs `last_write`, fetches the transaction id in case the commit is lost, and appends `link` to the audit chain.
+async fn append_after(tx: &mut AuditedTx<'_>, last_write: Statement, link: Statement) -> Result<()> {
+    let id = statement(TRANSACTION_ID).doing(LEARN_ID);
+    let written = tx.batch("write the audit record", [last_write, id, link]).await;
+    let [_, id, _] = written.map_err(|error| audit_failure(tx, error))?;
+    tx.xid = read::<Transaction>(LEARN_ID, &id)?.pop().map(|transaction| transaction.xid);
+    Ok(())
 }
 
 #[derive(FromRow)]
@@ -192,8 +233,8 @@ struct Transaction {
 
 /// The id to pass to [`transaction_status`].
 pub(super) async fn transaction_id(tx: &mut AuditedTx<'_>) -> Result<String> {
-    let current = statement(sql!("record/operations/transaction_id.sql"));
-    let transaction: Transaction = tx.row("learn the transaction's id", current).await?;
+    let current = statement(TRANSACTION_ID);
+    let transaction: Transaction = tx.row(LEARN_ID, current).await?;
     Ok(transaction.xid)
 }
 
@@ -204,7 +245,7 @@ struct TransactionStatus {
 
 /// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the transaction.
 pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
-    let status = statement(sql!("record/operations/transaction_status.sql")).bind(xid.to_owned());
+    let status = statement(TRANSACTION_STATUS).bind(xid.to_owned());
     let fate: TransactionStatus = tx.row("learn what became of the change", status).await?;
     Ok(fate.status)
 }

@@ -16,7 +16,19 @@ use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters::ERROR_TEXT;
+use crate::store::service::invariants::RECEPTORS;
 use crate::store::service::service_settings;
+
+queries! {
+    ITEMS = [sql!("record/outcomes/items.sql")], needs: ["wh_dead_letters"];
+    OUTBOX = [sql!("record/outcomes/outbox.sql")];
+    INBOX = [sql!("record/outcomes/inbox.sql")];
+    PERSPECTIVE = [sql!("record/outcomes/perspective.sql")];
+
+    // The message types that have a handler.
+    HANDLED = ["SELECT DISTINCT a.message_type AS text FROM wh_message_associations AS a"],
+        needs: ["wh_message_associations"];
+}
 
 /// One item, and what became of its message.
 #[derive(Clone, Debug)]
@@ -81,14 +93,10 @@ struct HandledType {
 pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i32>) -> Result<Vec<ItemFate>> {
     tx.capabilities().require_dead_letters()?;
     let doing = "look at what became of the items";
-    let find = statement(sql!("record/outcomes/items.sql")).bind(operation).bind(below).bind(ERROR_TEXT);
+    let find = statement(ITEMS).bind(operation).bind(below).bind(ERROR_TEXT);
     let items: Vec<Item> = tx.rows(doing, find).await?;
     let mut rows: BTreeMap<i32, Row> = BTreeMap::new();
-    for sql in [
-        sql!("record/outcomes/outbox.sql"),
-        sql!("record/outcomes/inbox.sql"),
-        sql!("record/outcomes/perspective.sql"),
-    ] {
+    for sql in [OUTBOX, INBOX, PERSPECTIVE] {
         let of_table: Vec<Row> =
             tx.rows(doing, statement(sql).bind(operation).bind(below).bind(ERROR_TEXT)).await?;
         rows.extend(of_table.into_iter().map(|row| (row.ordinal, row)));
@@ -170,7 +178,7 @@ async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>
         return Ok(BTreeSet::new());
     };
     let ids: Vec<Uuid> = gone.iter().map(|item| item.message_id).collect();
-    let find = statement(sql!("service/outcomes/receptors.sql")).bind(ids).bind(since);
+    let find = statement(RECEPTORS).bind(ids).bind(since);
     tx.ids("look at what receptors handled", find).await
 }
 
@@ -193,7 +201,7 @@ impl Deletions {
 async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
     let mut handled = None;
     if gone.iter().any(|item| item.is_of_inbox()) && tx.capabilities().table("wh_message_associations") {
-        let find = statement(sql!("record/outcomes/handled.sql"));
+        let find = statement(HANDLED);
         let found: Vec<HandledType> = tx.rows("look at what is handled", find).await?;
         // An empty registry says nothing about any type.
         handled = (!found.is_empty()).then(|| found.into_iter().map(|row| row.text).collect());

@@ -20,6 +20,34 @@ use crate::store::postgres::session::{Access, Store};
 use crate::store::postgres::statement::statement;
 use crate::store::service::{configured, sagas};
 
+queries! {
+    OF_SAGAS = [sql!("record/repairs/of_sagas.sql")];
+    HELD = [sql!("record/repairs/held.sql")];
+
+    // Marks an SQL repair as made, in the transaction that makes it. A command is marked as about to start, after which its
+    // progress is unknown. Does nothing if another session has taken over the repair.
+    // $1 key  $2 operation that began it  $3 whether a command makes it
+    GO_AHEAD = ["
+        UPDATE whizbang_operator.repairs AS r SET
+            state = CASE WHEN $3 THEN 'started' ELSE 'made' END, outside = $3, changed_at = clock_timestamp()
+        WHERE r.repair_key = $1 AND r.operation_id = $2 AND r.state = 'started'"];
+
+    // Ends an attempt that had no effect, because it was interrupted early or this operation abandoned it.
+    // $1 key  $2 operation  $3 the state to leave the repair in  $4 reason
+    LET_GO = ["
+        UPDATE whizbang_operator.repairs AS r SET state = $3, why = $4, changed_at = clock_timestamp()
+        WHERE r.repair_key = $1 AND r.state = 'started' AND (NOT r.outside OR r.operation_id = $2)"];
+
+    // Records the result of an attempt, unless another session has taken over the repair.
+    // $1 key  $2 operation  $3 state  $4 undone  $5 remains  $6 why  $7 the operation that tried it before
+    END = ["
+        UPDATE whizbang_operator.repairs AS r SET
+            state = $3, undone = $4, remains = $5, why = $6, changed_at = clock_timestamp(), operation_id = $2
+        WHERE r.repair_key = $1 AND r.operation_id = $7"];
+
+    START = [sql!("record/repairs/start.sql")];
+}
+
 struct Row {
     repair_key: Uuid,
     saga_id: String,
@@ -91,10 +119,7 @@ pub async fn of_sagas(
         return Ok(Vec::new());
     }
     let service = tx.capabilities().service.clone();
-    let find = statement(sql!("record/repairs/of_sagas.sql"))
-        .bind(service)
-        .bind(saga.to_owned())
-        .bind(ids.map(<[String]>::to_vec));
+    let find = statement(OF_SAGAS).bind(service).bind(saga.to_owned()).bind(ids.map(<[String]>::to_vec));
     let rows: Vec<Row> = tx.rows("look up the repairs", find).await?;
     rows.into_iter().map(Row::known).collect()
 }
@@ -111,7 +136,7 @@ pub struct Holding {
 
 /// The holds of a repair attempt that are still in place, newest first.
 pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding>> {
-    tx.rows("look up what is held", statement(sql!("record/repairs/held.sql")).bind(operation)).await
+    tx.rows("look up what is held", statement(HELD).bind(operation)).await
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -177,10 +202,7 @@ impl Store {
             if let Some(moved) = moved(tx, begin).await? {
                 return Ok(Err(moved));
             }
-            let go_ahead = statement(sql!("record/repairs/go_ahead.sql"))
-                .bind(key)
-                .bind(tx.operation_id())
-                .bind(outside);
+            let go_ahead = statement(GO_AHEAD).bind(key).bind(tx.operation_id()).bind(outside);
             if tx.execute("record the repair", go_ahead).await? == 0 {
                 return Ok(Err(Refusal::new("locked", "another session took the repair up")));
             }
@@ -202,11 +224,8 @@ impl Store {
         why: &str,
     ) -> Result<()> {
         let let_go = async |tx: &mut AuditedTx<'_>| {
-            let end = statement(sql!("record/repairs/let_go.sql"))
-                .bind(key)
-                .bind(tx.operation_id())
-                .bind(left.name())
-                .bind(why.to_owned());
+            let end =
+                statement(LET_GO).bind(key).bind(tx.operation_id()).bind(left.name()).bind(why.to_owned());
             tx.execute("record that the repair is not made", end).await
         };
         Ok(self.transact(request, Mode::Apply, let_go).await.map(drop)?)
@@ -228,7 +247,7 @@ impl Store {
         let by = &approvals::with(by, "probes", outcome.after["probes"].clone());
         let note = async |tx: &mut AuditedTx<'_>| {
             if let Some((result, before)) = result {
-                let end = statement(sql!("record/repairs/end.sql"))
+                let end = statement(END)
                     .bind(key)
                     .bind(tx.operation_id())
                     .bind(result.state.name())
@@ -264,7 +283,7 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
         return Ok(Some(moved));
     }
     let Key { service, saga, saga_id, invariant, repair } = begin.key;
-    let start = statement(sql!("record/repairs/start.sql"))
+    let start = statement(START)
         .bind(begin.key.id())
         .bind(service.clone())
         .bind(saga.clone())

@@ -15,6 +15,28 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    PARTS = [sql!("record/retention/parts.sql")];
+    NEEDED = [sql!("record/retention/needed.sql")];
+
+    // Prunes the row images of parts of operations.
+    // $1 the operation that prunes  $2 minimum seconds since the pruned operations ended
+    // $3 operations  $4 their chunks (one entry per part in both)
+    // $5 operations of items whose images stay  $6 their ordinals
+    PRUNE = ["
+        SELECT p.operation_id, p.chunk, p.images, p.kept, p.refused
+        FROM whizbang_operator.prune_items($1, make_interval(secs => $2), $3::uuid[], $4::int[], $5::uuid[], $6::int[]) AS p"];
+
+    // How many of an operation's images were pruned, and the time and operation of the latest prune.
+    // $1 operation
+    PRUNED = ["
+        SELECT p.pruned_by, p.pruned_at, (sum(p.images) OVER ())::bigint AS images
+        FROM whizbang_operator.pruned AS p
+        WHERE p.operation_id = $1 AND p.images > 0
+        ORDER BY p.pruned_at DESC
+        LIMIT 1"];
+}
+
 /// A part of an operation: one chunk of it, or all that one transaction did.
 pub type PartKey = (Uuid, Option<i32>);
 
@@ -69,7 +91,7 @@ impl std::fmt::Display for Pruned {
 pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
-    let find = statement(sql!("record/retention/parts.sql")).bind(service).bind(older_than.as_secs_f64());
+    let find = statement(PARTS).bind(service).bind(older_than.as_secs_f64());
     tx.rows("look for what can be pruned", find).await
 }
 
@@ -83,7 +105,7 @@ struct NeededImage {
 /// The ordinals of items whose images are still needed, because their messages are waiting or dead.
 pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
-    let find = statement(sql!("record/retention/needed.sql")).bind(ids).bind(chunks);
+    let find = statement(NEEDED).bind(ids).bind(chunks);
     let found: Vec<NeededImage> = tx.rows("look at which images are needed", find).await?;
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
     for item in found {
@@ -103,7 +125,7 @@ pub async fn prune(
     let keep = needed.iter().flat_map(|((operation, _), items)| items.iter().map(|item| (*operation, *item)));
     let (keep_operations, keep_ordinals): (Vec<Uuid>, Vec<i32>) = keep.unzip();
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
-    let prune = statement(sql!("record/retention/prune.sql"))
+    let prune = statement(PRUNE)
         .bind(tx.operation_id())
         .bind(older_than.as_secs_f64())
         .bind(ids)
@@ -118,6 +140,5 @@ pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Prune
     if !tx.capabilities().operator_retention {
         return Ok(None);
     }
-    tx.optional("look at what was pruned", statement(sql!("record/retention/pruned.sql")).bind(operation))
-        .await
+    tx.optional("look at what was pruned", statement(PRUNED).bind(operation)).await
 }

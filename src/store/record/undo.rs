@@ -15,6 +15,23 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::writes::undo::{about, ordinals};
 
+queries! {
+    ITEMS = [sql!("record/undo/items.sql")];
+    LAST_CHANGE = [sql!("record/undo/last_change.sql")];
+
+    // An actor's last operation that still has work left.
+    // $1 actor  $2 service
+    UNFINISHED = ["
+        SELECT o.operation_id AS id
+        FROM whizbang_operator.operations AS o
+        WHERE o.actor = $1 AND o.service = $2 AND o.state IN ('planned', 'running') AND o.settled_at IS NULL AND o.pending > 0
+        ORDER BY o.started_at DESC, o.operation_id DESC
+        LIMIT 1"];
+
+    EVENTS_ADDED = [sql!("record/undo/events_added.sql")];
+    REWINDS = [sql!("record/undo/rewinds.sql")];
+}
+
 /// An item that an operation changed.
 #[derive(Clone, Debug)]
 pub struct DoneItem {
@@ -74,7 +91,7 @@ pub async fn done(
     ids: &[Uuid],
     by_message: bool,
 ) -> Result<Vec<DoneItem>> {
-    let find = statement(sql!("record/undo/items.sql")).bind(operation).bind(ids.to_vec()).bind(by_message);
+    let find = statement(ITEMS).bind(operation).bind(ids.to_vec()).bind(by_message);
     tx.rows("look at what the operation did", find).await
 }
 
@@ -90,14 +107,14 @@ pub struct LastChange {
 pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<LastChange>> {
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
-    let find = statement(sql!("record/undo/last_change.sql")).bind(actor.to_owned()).bind(service);
+    let find = statement(LAST_CHANGE).bind(actor.to_owned()).bind(service);
     tx.optional("look for the last change", find).await
 }
 
 /// The actor's last operation on the service that is still waiting or was interrupted.
 pub async fn unfinished(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<Uuid>> {
     let service = tx.capabilities().service.clone();
-    let find = statement(sql!("record/undo/unfinished.sql")).bind(actor.to_owned()).bind(service);
+    let find = statement(UNFINISHED).bind(actor.to_owned()).bind(service);
     let found: Vec<Uuid> = tx.ids("look for what is left to do", find).await?;
     Ok(found.first().copied())
 }
@@ -107,7 +124,7 @@ pub async fn events_added(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }
-    let find = about(sql!("record/undo/events_added.sql"), operation, items);
+    let find = about(EVENTS_ADDED, operation, items);
     ordinals(tx, "look for events that stay", find).await
 }
 
@@ -116,7 +133,7 @@ pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Res
     if items.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeSet::new());
     }
-    let find = about(sql!("record/undo/rewinds.sql"), operation, items);
+    let find = about(REWINDS, operation, items);
     ordinals(tx, "look for projections that rewind", find).await
 }
 

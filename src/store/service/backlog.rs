@@ -12,6 +12,10 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    SCHEDULED = [sql!("service/backlog/scheduled.sql")];
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum WaitReason {
     /// The back-off rule set the time.
@@ -41,7 +45,7 @@ pub struct Scheduled {
 /// Counts the unprocessed rows that are scheduled for later. A wait counts as back-off by the same rule as in
 /// [`backoff::explain`].
 pub async fn scheduled(tx: &mut ReadTx<'_>) -> Result<Vec<Scheduled>> {
-    let sql = sql!("service/backlog/scheduled.sql");
+    let sql = SCHEDULED;
     let delays: Vec<i64> = (0..=backoff::SETTLED_AT)
         .filter_map(|tries| i64::try_from(backoff::delay(i32::try_from(tries).ok()?).as_secs()).ok())
         .collect();

@@ -7,6 +7,25 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    // Reads the stored body of a waiting message.
+    // $1 message
+    WORK_BODIES = ["
+        SELECT w.message_id AS id, w.event_data::text AS body, w.metadata::text AS metadata, w.scope::text AS scope
+        FROM outbox_rows AS w WHERE w.message_id = $1
+        UNION ALL
+        SELECT w.message_id, w.event_data::text, w.metadata::text, w.scope::text
+        FROM inbox_rows AS w WHERE w.message_id = $1"],
+        needs: ["wh_outbox.event_data", "wh_inbox.event_data"];
+
+    // The body of a stored event.
+    // $1 event
+    EVENT_BODY = ["
+        SELECT e.event_id AS id, e.event_data::text AS body, e.metadata::text AS metadata, e.scope::text AS scope
+        FROM events AS e
+        WHERE e.event_id = $1"];
+}
+
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct StoredBody {
     /// The message, the event or the dead letter.
@@ -19,12 +38,11 @@ pub struct StoredBody {
 }
 
 pub async fn of_work_rows(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<StoredBody>> {
-    let find = statement(sql!("service/messages/work_bodies.sql")).bind(id);
+    let find = statement(WORK_BODIES).bind(id);
     tx.rows("read the body", find).await
 }
 
 /// Reads the body of a stored event. The text is missing if the body was reaped (facts §1.8).
 pub async fn of_event(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<StoredBody>> {
-    tx.optional("read the body of the event", statement(sql!("service/messages/event_body.sql")).bind(id))
-        .await
+    tx.optional("read the body of the event", statement(EVENT_BODY).bind(id)).await
 }

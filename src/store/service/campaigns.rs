@@ -12,6 +12,26 @@ use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    LIST = [sql!("service/campaigns/list.sql")], needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
+    OF_DEAD_LETTERS = [sql!("service/campaigns/of_dead_letters.sql")],
+        needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
+
+    // The cohort as the service's campaigns see it: held dead letters with this fingerprint and no operator decision (facts
+    // §2).
+    // $1 fingerprint
+    COHORT = ["
+        SELECT d.dead_letter_id AS id
+        FROM wh_dead_letters AS d
+        WHERE d.error_fingerprint = $1::text AND d.recovered_at IS NULL AND d.recovery_status = 2
+          AND d.operator_disposition NOT IN (2, 3)
+        ORDER BY d.dead_letter_id"],
+        needs: ["wh_dlq_probe_campaigns", "wh_dead_letters"];
+
+    // Whether the service has recorded any campaign.
+    ANY = ["SELECT EXISTS (SELECT FROM wh_dlq_probe_campaigns) AS found"], needs: ["wh_dlq_probe_campaigns"];
+}
+
 const CAMPAIGNS: &str = "wh_dlq_probe_campaigns";
 /// How many characters of an error text to read.
 const ERROR_TEXT: i32 = 400;
@@ -56,10 +76,7 @@ pub async fn list(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<Cohort>>
         return Ok(None);
     }
     parts::narrow(tx, Part::DeadLetters).await;
-    let list = statement(sql!("service/campaigns/list.sql"))
-        .up_to(parts::cut(tx, Part::DeadLetters))
-        .bind(limit)
-        .bind(ERROR_TEXT);
+    let list = statement(LIST).up_to(parts::cut(tx, Part::DeadLetters)).bind(limit).bind(ERROR_TEXT);
     tx.rows("list the service's campaigns", list).await.map(Some)
 }
 
@@ -90,7 +107,7 @@ pub async fn of_dead_letters(
     if ids.is_empty() || !tx.capabilities().reads(CAMPAIGNS) {
         return Ok(BTreeMap::new());
     }
-    let find = statement(sql!("service/campaigns/of_dead_letters.sql")).bind(ids.to_vec()).bind(counts);
+    let find = statement(OF_DEAD_LETTERS).bind(ids.to_vec()).bind(counts);
     let found: Vec<LetterCampaign> = tx.rows("look for the service's campaigns", find).await?;
     Ok(found.into_iter().map(|found| (found.dead_letter_id, (found.cohort, found.probe))).collect())
 }
@@ -101,7 +118,7 @@ pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>>
     if !known(tx) || !tx.capabilities().function(RELEASE) {
         return Err(missing(&tx.capabilities().service));
     }
-    let find = statement(sql!("service/campaigns/cohort.sql")).bind(fingerprint.to_owned());
+    let find = statement(COHORT).bind(fingerprint.to_owned());
     tx.ids("look for the held dead letters of the error", find).await
 }
 
@@ -114,7 +131,6 @@ fn missing(service: &str) -> Error {
 
 /// Whether the service has recorded any campaign. Unlike [`list`], this reads no dead letters.
 pub async fn any(tx: &mut ReadTx<'_>) -> Result<bool> {
-    let (found,): (bool,) =
-        tx.row("look for campaigns", statement(sql!("service/campaigns/any.sql"))).await?;
+    let (found,): (bool,) = tx.row("look for campaigns", statement(ANY)).await?;
     Ok(found)
 }

@@ -245,10 +245,11 @@ pub(in crate::store) fn older_schema() -> Error {
 
 /// Catches names that the probe does not list, because they would always appear to be missing.
 fn assert_probed(table: &str) {
-    debug_assert!(super::choice::PROBE.question.contains(table), "the probe does not ask for {table}");
+    debug_assert!(super::choice::PROBE.question.text().contains(table), "the probe does not ask for {table}");
 }
 
 fn columns_asked_for(table: &str) -> bool {
-    let (columns, _) = super::choice::PROBE.question.split_once("AS columns").unwrap_or_default();
+    let question = super::choice::PROBE.question.text();
+    let (columns, _) = question.split_once("AS columns").unwrap_or_default();
     columns.contains(table)
 }

@@ -14,9 +14,13 @@ use crate::settings::ConnectTarget;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{Access, Limits, Probe, Store};
 
+queries! {
+    SESSION_PROBE = [sql!("service/session/probe.sql")];
+}
+
 /// The first query of every transaction.
 pub(in crate::store) const PROBE: Probe = Probe {
-    question: sql!("service/session/probe.sql"),
+    question: SESSION_PROBE,
     choose: |rows, schema| {
         let relations: Result<Vec<Relation>, _> = rows.iter().map(Relation::from_row).collect();
         Ok(choose(relations?, schema))

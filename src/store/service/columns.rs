@@ -13,6 +13,10 @@ use crate::store::postgres::names::quoted;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
+queries! {
+    IMAGE_COLUMNS = [sql!("service/operations/image_columns.sql")];
+}
+
 /// The tables we insert into, with their known columns across all eras (facts §1.1 to §1.9).
 pub const KNOWN: [(&str, &[&str]); 5] = [
     (
@@ -190,32 +194,26 @@ fn order(table: &str) -> &'static str {
     }
 }
 
-/// A generic statement with its placeholders filled in for one table.
-pub(in crate::store) struct TableSql(String);
-
-impl TableSql {
-    pub fn on(sql: &str, table: &str) -> Self {
-        let marks = [("{table}", table), ("{key}", key(table)), ("{order}", order(table))];
-        Self(marks.iter().fold(sql.to_owned(), |sql, (mark, name)| sql.replace(mark, name)))
+impl Statement {
+    /// Fills in the placeholders for a table, which has to be one that the query declares.
+    pub(in crate::store) fn on(self, table: &str) -> Self {
+        debug_assert!(self.is_declared_for(table), "the query is not declared for {table}");
+        self.fill("{table}", table).fill("{key}", key(table)).fill("{order}", order(table))
     }
 
     /// Chooses whether to wait for locked rows or skip them.
-    pub fn held(self, wait: bool) -> Self {
-        Self(self.0.replace("{held}", if wait { "" } else { "SKIP LOCKED" }))
+    pub(in crate::store) fn held(self, wait: bool) -> Self {
+        self.fill("{held}", if wait { "" } else { "SKIP LOCKED" })
     }
 
     /// Fills in the column placeholders whose names start with `of`.
-    pub fn columns<'c>(self, of: &str, columns: impl Iterator<Item = &'c str>) -> Self {
+    pub(in crate::store) fn columns<'c>(self, of: &str, columns: impl Iterator<Item = &'c str>) -> Self {
         let columns: Vec<&str> = columns.collect();
         let list =
             |write: fn(&str) -> String| columns.iter().copied().map(write).collect::<Vec<_>>().join(", ");
-        let sql = self.0.replace(&format!("{{{of}columns}}"), &list(quoted));
-        let sql = sql.replace(&format!("{{{of}values}}"), &list(value));
-        Self(sql.replace(&format!("{{{of}changes}}"), &list(change)))
-    }
-
-    pub fn statement(&self) -> Statement {
-        statement(self.0.clone())
+        self.fill(&format!("{{{of}columns}}"), &list(quoted))
+            .fill(&format!("{{{of}values}}"), &list(value))
+            .fill(&format!("{{{of}changes}}"), &list(change))
     }
 }
 
@@ -255,8 +253,7 @@ pub(in crate::store) async fn of_images(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<BTreeSet<String>> {
-    let look =
-        statement(sql!("service/operations/image_columns.sql")).bind(operation).bind(ordinals.to_vec());
+    let look = statement(IMAGE_COLUMNS).bind(operation).bind(ordinals.to_vec());
     let keys: Vec<Key> = tx.rows("look at what was recorded", look).await?;
     Ok(keys.into_iter().map(|row| row.key).collect())
 }

@@ -1,6 +1,6 @@
 //! Runs the operators' own SQL from the configuration file, which uses tables that only their service has.
 //!
-//! This is the only SQL that does not come from our files. Each query is a single statement in a read-only transaction
+//! This is the only SQL that we do not declare. Each query is a single statement in a read-only transaction
 //! with its own time limit, and errors are attributed to that query. Only the effect of a repair may write.
 
 use std::collections::BTreeMap;
@@ -11,11 +11,21 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::failure::Refusal;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
+
+queries! {
+    // Returns the rows of a configured query, which replaces the placeholder subquery, as text values by column. Long
+    // values are truncated so that a careless query cannot exhaust memory.
+    ROWS = ["
+        SELECT coalesce((
+                   SELECT jsonb_object_agg(key, CASE WHEN octet_length(value) > 8000 THEN left(value, 2000) || '…' ELSE value END)
+                   FROM jsonb_each_text(to_jsonb(q))), '{}') AS columns
+          FROM (SELECT NULL) AS q"];
+}
 
 /// A row as text values by column name. Numbers keep all their digits, times are formatted as in JSON (RFC 3339 or
 /// `infinity`), and booleans are `true` or `false`.
@@ -58,12 +68,12 @@ pub async fn each(
     mut take: impl FnMut(ConfiguredRow),
 ) -> Result<()> {
     if let Some(limit) = query.timeout {
-        tx.batch("set a time limit", [Inline::limit(limit)]).await?;
+        tx.limit(limit).await?;
     }
-    let sql = format!("{} LIMIT {}", within(sql!("service/configured/rows.sql"), query.sql), query.limit);
+    let sql = format!("{} LIMIT {}", within(ROWS, query.sql), query.limit);
     let mut statement = Statement::configured(sql);
     for argument in query.arguments {
-        statement = statement.bind(*argument);
+        statement = statement.bind((*argument).to_owned());
     }
     tx.each(doing, statement, |row: Columns| take(row.columns.0)).await
 }
@@ -107,20 +117,21 @@ pub(in crate::store) async fn effect(
     arguments: &[&str],
     timeout: Duration,
 ) -> Result<u64> {
-    tx.batch("set a time limit", [Inline::limit(timeout)]).await?;
+    tx.limit(timeout).await?;
     let named = (1..=arguments.len()).rev().find(|number| sql.contains(&format!("${number}")));
     let mut statement = Statement::configured(sql.to_owned());
     for argument in &arguments[..named.unwrap_or_default()] {
-        statement = statement.bind(*argument);
+        statement = statement.bind((*argument).to_owned());
     }
     tx.execute("make the repair", statement).await
 }
 
-/// Substitutes `query` for the text between `FROM (` and `) AS q` in `file`. The query goes on its own lines because it
+/// Substitutes `query` for the text between `FROM (` and `) AS q` in `wrapper`. The query goes on its own lines because it
 /// may end in a comment.
-pub(in crate::store) fn within(file: &'static str, query: &str) -> String {
+pub(in crate::store) fn within(wrapper: Query, query: &str) -> String {
+    let wrapper = wrapper.text();
     let query = query.trim_end().trim_end_matches(';');
-    match file.split_once("FROM (").zip(file.rsplit_once(") AS q")) {
+    match wrapper.split_once("FROM (").zip(wrapper.rsplit_once(") AS q")) {
         Some(((before, _), (_, after))) => format!("{before}FROM (\n{query}\n) AS q{}", after.trim_end()),
         None => query.to_owned(),
     }

@@ -6,12 +6,28 @@ use std::time::Duration;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::{self, FilterContext, on_dead_letters};
+use super::filters::{self, FilterContext};
+use super::fragments::PASSING;
 use super::judged::{self, Admitted};
 use crate::domain::filter::DeadLetterFilter;
 use crate::error::{ExitStatus, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+
+queries! {
+    COLUMNS = [sql!("service/dead_letters/columns.sql")], needs: ["wh_dead_letters"];
+
+    // Counts the dead letters that pass the filter.
+    // $18 only these ids (null: all)
+    COUNT = [PASSING, "
+        SELECT count(*) AS count FROM passing AS d WHERE $18::uuid[] IS NULL OR d.dead_letter_id = ANY ($18)"],
+        needs: ["wh_dead_letters"];
+
+    EXPORT = [PASSING, sql!("service/dead_letters/export.sql")], needs: ["wh_dead_letters"];
+    EXPORT_CSV = [PASSING, sql!("service/dead_letters/export_csv.sql")], needs: ["wh_dead_letters"];
+    pub(in crate::store) IMPORT_LOOK = [sql!("service/dead_letters/import_look.sql")],
+        needs: ["wh_dead_letters"];
+}
 
 /// The maximum number of dead letters per page.
 const MAX_PAGE_ROWS: i64 = 20_000;
@@ -78,7 +94,7 @@ pub struct ColumnName {
 
 pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<ColumnName>> {
     tx.capabilities().require_dead_letters()?;
-    tx.rows("look at the columns", statement(sql!("service/dead_letters/columns.sql"))).await
+    tx.rows("look at the columns", statement(COLUMNS)).await
 }
 
 pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mut String) {
@@ -123,12 +139,7 @@ pub async fn count(
 ) -> Result<u64> {
     tx.capabilities().require_dead_letters()?;
     tx.limit(Duration::from_secs(2)).await?;
-    let count = filters::dead_letters(
-        on_dead_letters!("service/dead_letters/count.sql"),
-        filter,
-        admitted,
-        FilterContext::by(tx),
-    );
+    let count = filters::dead_letters(COUNT, filter, admitted, FilterContext::by(tx));
     let counted: Count = tx.row("count the dead letters", count.bind(only.map(<[Uuid]>::to_vec))).await?;
     Ok(counted.count.unsigned_abs())
 }
@@ -145,8 +156,8 @@ pub async fn page(
 ) -> Result<Page> {
     tx.capabilities().require_dead_letters()?;
     let sql = match form {
-        Form::Ndjson => on_dead_letters!("service/dead_letters/export.sql"),
-        Form::Csv => on_dead_letters!("service/dead_letters/export_csv.sql"),
+        Form::Ndjson => EXPORT,
+        Form::Csv => EXPORT_CSV,
     };
     let rows = filters::dead_letters(sql, filter, admitted, FilterContext::by(tx))
         .bind(place.after)
@@ -231,7 +242,7 @@ pub async fn arrivals(
 async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
     let doing = "compare with what is there";
     tx.control(doing, "SAVEPOINT lines").await?;
-    let look = statement(sql!("service/dead_letters/import_look.sql")).bind(lines.to_vec());
+    let look = statement(IMPORT_LOOK).bind(lines.to_vec());
     match tx.rows(doing, look).await {
         Ok(arrivals) => {
             tx.control(doing, "RELEASE SAVEPOINT lines").await?;

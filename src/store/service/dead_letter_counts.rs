@@ -3,15 +3,20 @@
 use sqlx::FromRow;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, FilterContext, on_dead_letters};
+use super::filters::{self, FilterContext};
+use super::fragments::{NEEDS_YOU, PASSING};
 use super::judged;
-use super::parts::{self, Part};
+use super::parts;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
 use crate::domain::recovery_policy::recoveries;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::read::ReadTx;
+
+queries! {
+    HISTOGRAM = [PASSING, NEEDS_YOU, sql!("service/dead_letters/histogram.sql")], needs: ["wh_dead_letters"];
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CountBy {
@@ -75,24 +80,7 @@ pub async fn count(
     tx.capabilities().require_dead_letters()?;
     parts::narrow_dead_letters(tx, filter).await?;
     let with_errors = by == CountBy::Error;
-    let sql = on_dead_letters!("service/dead_letters/needs_you.sql", "service/dead_letters/histogram.sql");
-    // The inline query cannot serve error texts, which are too many to buffer, or ages, which need bucket bounds.
-    if !with_errors
-        && by != CountBy::Age
-        && !filter.messages.is_judged()
-        && let Some(count) = filters::all_dead_letters(sql, filter)
-    {
-        let count = count.flag(tx.capabilities().recovery().follows_message).ints(&recoveries());
-        let count = count.name(by.word()).nulls(1).flag(false).int(ERROR_TEXT);
-        let count = match limit.and_then(|limit| i32::try_from(limit).ok()) {
-            Some(limit) => count.int(limit),
-            None => count.nulls(1),
-        };
-        let count = count.up_to(parts::cut(tx, Part::DeadLetters));
-        let [rows] = tx.batch(DOING, [count]).await?;
-        read(DOING, &rows)?.into_iter().for_each(take);
-        return Ok(());
-    }
+    let sql = HISTOGRAM;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
     let count = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
         .bind(tx.capabilities().recovery().follows_message)

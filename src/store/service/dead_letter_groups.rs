@@ -9,7 +9,8 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, FilterContext, on_dead_letters};
+use super::filters::{self, FilterContext};
+use super::fragments::{NEEDS_YOU, PASSING};
 use super::judged::{self, Admitted};
 use super::parts::{self, Part};
 use crate::domain::dead_letter::is_build;
@@ -21,6 +22,18 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+
+queries! {
+    // Lists distinct error texts, so that the program can compute their signatures.
+    // $18 length of the error text
+    ERROR_TEXTS = [PASSING, "
+        SELECT DISTINCT left(d.error_text, $18) AS text FROM passing AS d WHERE d.error_text IS NOT NULL"],
+        needs: ["wh_dead_letters"];
+
+    FIRSTS = [PASSING, sql!("service/dead_letters/firsts.sql")], needs: ["wh_dead_letters"];
+    GENERATIONS = [sql!("service/dead_letters/generations.sql")], needs: ["wh_dead_letters"];
+    GROUPS = [PASSING, NEEDS_YOU, sql!("service/dead_letters/groups.sql")], needs: ["wh_dead_letters"];
+}
 
 /// Dead letters that died of the same error.
 #[derive(Clone, Debug)]
@@ -108,12 +121,7 @@ async fn types_that_pass(
     if !filter.narrows() {
         return Ok(None);
     }
-    let texts = filters::dead_letters(
-        on_dead_letters!("service/dead_letters/error_texts.sql"),
-        filter,
-        admitted,
-        FilterContext::by(tx),
-    );
+    let texts = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::by(tx));
     let (mut types, mut all) = (BTreeSet::new(), true);
     tx.each("look at the errors", texts.bind(ERROR_TEXT), |row: Text| match exception_type(&row.text) {
         Some(of) => drop(types.insert(format!("%{of}%"))),
@@ -142,7 +150,7 @@ pub async fn groups(
     let types = if only_passing { None } else { types_that_pass(tx, filter, &admitted).await? };
     let narrowed = types.is_some();
     let mut generations: BTreeMap<String, Instant> = BTreeMap::new();
-    let sql = on_dead_letters!("service/dead_letters/firsts.sql");
+    let sql = FIRSTS;
     let firsts = if only_passing {
         parts::leave_out(tx, "which errors are new");
         filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
@@ -168,7 +176,7 @@ pub async fn groups(
     })
     .await?;
     let newest = if narrowed {
-        let newest = statement(sql!("service/dead_letters/generations.sql"));
+        let newest = statement(GENERATIONS);
         let newest: Option<Generation> = tx.optional("look at the generations", newest).await?;
         newest.map(|row| row.generation)
     } else {
@@ -179,7 +187,7 @@ pub async fn groups(
         known.iter().filter_map(|(found, group)| Some((group.number, (*found)?))).collect();
 
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = numbers.into_iter().unzip();
-    let sql = on_dead_letters!("service/dead_letters/needs_you.sql", "service/dead_letters/groups.sql");
+    let sql = GROUPS;
     let groups = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
         .bind(tx.capabilities().recovery().follows_message)
         .bind(recoveries())

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use sqlx::postgres::PgRow;
+use sqlx::postgres::types::PgInterval;
 use sqlx::{FromRow, Row};
 
 use super::parts::{self, Part};
@@ -13,8 +14,13 @@ use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    TOTALS = [sql!("service/dead_letters/totals.sql")], needs: ["wh_dead_letters"];
+}
 
 /// How many hours the hourly counts cover.
 pub const HOURS: usize = 24;
@@ -59,16 +65,15 @@ pub async fn count(tx: &mut ReadTx<'_>, within: Option<Duration>, by_hour: bool)
 }
 
 /// The query behind [`count`], for batching.
-pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Inline {
+pub fn ask(tx: &ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Statement {
     if !tx.capabilities().dead_letters() {
-        return Inline::new("");
+        return statement(NOTHING);
     }
-    let count = Inline::new(sql!("service/dead_letters/totals.sql"));
-    let count = match within {
-        Some(within) => count.interval(within),
-        None => count.nulls(1),
-    };
-    count.flag(by_hour).up_to(parts::cut(tx, Part::DeadLetters))
+    let within = within.map(|within| PgInterval {
+        microseconds: i64::try_from(within.as_micros()).unwrap_or(i64::MAX),
+        ..PgInterval::default()
+    });
+    statement(TOTALS).bind(within).bind(by_hour).up_to(parts::cut(tx, Part::DeadLetters))
 }
 
 impl DeadLetterTotals {

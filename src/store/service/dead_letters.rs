@@ -7,7 +7,8 @@ use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
-use super::filters::{self, FilterContext, on_dead_letters};
+use super::filters::{self, FilterContext};
+use super::fragments::{ASKED, PASSING};
 use super::judged::Admitted;
 use super::parts;
 use super::writes::rows;
@@ -19,8 +20,25 @@ use crate::domain::order::TimeOrder;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::{Decoded, ReadTx, Unreadable, read_each};
+use crate::store::postgres::read::{Decoded, ReadTx, Unreadable};
 use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    LIST = [PASSING, sql!("service/dead_letters/list.sql")], needs: ["wh_dead_letters"];
+    BY_ID = [sql!("service/dead_letters/by_id.sql")], needs: ["wh_dead_letters"];
+    CANDIDATES = [ASKED, sql!("service/replay/candidates.sql")], needs: ["wh_dead_letters"];
+    BACK_IN_WORK = [sql!("service/dead_letters/back_in_work.sql")], needs: ["wh_dead_letters"];
+    PUT_BACK = [sql!("service/dead_letters/put_back.sql")],
+        needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
+
+    // The dead letters among these that maintenance marked as recovered without running them (facts §1.17).
+    // $1 ids
+    NEVER_RAN = ["
+        SELECT d.dead_letter_id AS id
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes ~ '(?n)^auto-settled by maintenance'"],
+        needs: ["wh_dead_letters"];
+}
 
 /// How many characters of the error text a list reads. This is enough for the error signature too.
 pub(in crate::store) const ERROR_TEXT: i32 = 4_000;
@@ -36,19 +54,10 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Decoded<DeadLetter>>> {
     tx.capabilities().require_dead_letters()?;
-    let sql = on_dead_letters!("service/dead_letters/list.sql");
+    let sql = LIST;
     let newest = order == TimeOrder::Newest;
     let doing = "list the dead letters";
     let beyond = parts::narrow_search(tx, filter, order).await?;
-    if after.is_none()
-        && beyond.is_none()
-        && let Ok(limit) = i32::try_from(limit)
-        && let Some(first) = filters::all_dead_letters(sql, filter)
-    {
-        let [rows] =
-            tx.batch(doing, [first.nulls(1).flag(false).int(limit).int(ERROR_TEXT).flag(newest)]).await?;
-        return read_each(doing, DEAD_LETTER, &rows);
-    }
     let list = filters::dead_letters(sql, filter, &Admitted::ANY, FilterContext::by(tx))
         .bind(after.map(|(id, _)| id))
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
@@ -140,7 +149,7 @@ pub(super) enum Ids {
 }
 
 pub(super) fn by_id(ids: Vec<Uuid>, of: Ids) -> Statement {
-    statement(sql!("service/dead_letters/by_id.sql")).bind(ids).bind(ERROR_TEXT).bind(of == Ids::Messages)
+    statement(BY_ID).bind(ids).bind(ERROR_TEXT).bind(of == Ids::Messages)
 }
 
 fn add_named(
@@ -170,9 +179,7 @@ pub async fn of_same_messages(
     ids: &[Uuid],
 ) -> Result<(Vec<DeadLetter>, Vec<UnreadableLetter>)> {
     tx.capabilities().require_dead_letters()?;
-    let find = statement(concat!(sql!("service/replay/asked.sql"), sql!("service/replay/candidates.sql")))
-        .bind(ids.to_vec())
-        .bind(tx.capabilities().dead_letter_source_index());
+    let find = statement(CANDIDATES).bind(ids.to_vec()).bind(tx.capabilities().dead_letter_source_index());
     let (mut letters, mut unreadable) = (Vec::new(), Vec::new());
     for (about, row) in tx.keyed("find the dead letters", DEAD_LETTER, find).await? {
         match row {
@@ -188,7 +195,7 @@ pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<
     if ids.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let find = statement(sql!("service/dead_letters/back_in_work.sql")).bind(ids.to_vec());
+    let find = statement(BACK_IN_WORK).bind(ids.to_vec());
     tx.ids("look whether the messages are back", find).await
 }
 
@@ -204,7 +211,7 @@ pub async fn put_back_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
     }
-    let find = statement(sql!("service/dead_letters/put_back.sql")).bind(ids.to_vec());
+    let find = statement(PUT_BACK).bind(ids.to_vec());
     let found: Vec<PutBack> = tx.rows("look what became of the messages", find).await?;
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
@@ -230,8 +237,7 @@ pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Ve
     if ids.is_empty() {
         return Ok(ids);
     }
-    tx.ids("read the notes of dead letters", statement(sql!("service/dead_letters/never_ran.sql")).bind(ids))
-        .await
+    tx.ids("read the notes of dead letters", statement(NEVER_RAN).bind(ids)).await
 }
 
 impl FromRow<'_, PgRow> for DeadLetter {

@@ -12,6 +12,39 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    SERVER = [sql!("service/doctor/server.sql")];
+    FUNCTIONS = [sql!("service/doctor/functions.sql")];
+    INDEXES = [sql!("service/doctor/indexes.sql")];
+
+    // Dead letters that are in the service's schema and in public (facts §0, migration 105).
+    TWIN_DEAD_LETTERS = ["
+        SELECT count(*) AS twins,
+               count(*) FILTER (WHERE twin.recovered_at IS NULL) AS unrecovered_in_public
+        FROM wh_dead_letters AS d
+        JOIN public.wh_dead_letters AS twin USING (dead_letter_id)"],
+        needs: ["wh_dead_letters", "public.wh_dead_letters"];
+
+    // Inbox rows that can never be claimed, because they have no state row (facts §1.3): how many, and the earliest.
+    STATELESS_INBOX = ["
+        WITH stateless AS (
+            SELECT i.message_id, i.received_at FROM stateless_inbox AS i
+        )
+        SELECT (SELECT count(*) FROM stateless) AS count,
+               ARRAY(SELECT s.message_id FROM stateless AS s ORDER BY s.received_at, s.message_id LIMIT 5) AS earliest"],
+        needs: ["wh_inbox_state"];
+
+    // Counts waiting outbox rows without a position and returns the earliest. A comparison with the last published position
+    // never shows them as published, so they may be published twice (facts §4).
+    UNPLACED_OUTBOX = ["
+        WITH unplaced AS (
+            SELECT w.message_id, w.created_at FROM outbox_part AS w WHERE w.processed_at IS NULL AND w.emission_position IS NULL
+        )
+        SELECT (SELECT count(*) FROM unplaced) AS count,
+               ARRAY(SELECT u.message_id FROM unplaced AS u ORDER BY u.created_at, u.message_id LIMIT 5) AS earliest"],
+        needs: ["wh_outbox.emission_position"];
+}
+
 /// The server and the session.
 #[derive(Clone, Debug, FromRow)]
 pub struct Server {
@@ -38,7 +71,7 @@ pub struct Server {
 }
 
 pub async fn server(tx: &mut ReadTx<'_>) -> Result<Server> {
-    tx.row("ask the server about itself", statement(sql!("service/doctor/server.sql"))).await
+    tx.row("ask the server about itself", statement(SERVER)).await
 }
 
 /// A function of the service with the arguments of each overload.
@@ -78,10 +111,7 @@ pub const REQUIRED: [&str; 5] = [
 /// Lists the service's existing functions with their overloads.
 pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
     let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
-    let functions = statement(sql!("service/doctor/functions.sql"))
-        .bind(CALLED.map(str::to_owned).to_vec())
-        .bind(service)
-        .bind(shared);
+    let functions = statement(FUNCTIONS).bind(CALLED.map(str::to_owned).to_vec()).bind(service).bind(shared);
     tx.rows("look at the service's functions", functions).await
 }
 
@@ -108,7 +138,7 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
     let wanted: Vec<RecommendedIndex> = WANTED.into_iter().filter(|wanted| is_wanted(tx, wanted)).collect();
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
-    let indexes = statement(sql!("service/doctor/indexes.sql")).bind(tables);
+    let indexes = statement(INDEXES).bind(tables);
     let found: Vec<IndexRow> = tx.rows("look at the indexes", indexes).await?;
     let serves = |wanted: &RecommendedIndex| {
         found.iter().filter(|found| found.valid).any(|found| {
@@ -152,7 +182,7 @@ pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
     if !tx.capabilities().dead_letters() || !tx.capabilities().dead_letters_left_in_public {
         return Ok(None);
     }
-    let twins = statement(sql!("service/doctor/twin_dead_letters.sql"));
+    let twins = statement(TWIN_DEAD_LETTERS);
     tx.row("compare the dead letters of the service and of public", twins).await.map(Some)
 }
 
@@ -168,7 +198,7 @@ pub async fn stateless_inbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
     if !tx.capabilities().split_inbox() {
         return Ok(None);
     }
-    let find = statement(sql!("service/doctor/stateless_inbox.sql"));
+    let find = statement(STATELESS_INBOX);
     tx.row("look for inbox rows without a state row", find).await.map(Some)
 }
 
@@ -179,7 +209,7 @@ pub async fn unplaced_outbox_rows(tx: &mut ReadTx<'_>) -> Result<Option<OddRows>
         return Ok(None);
     }
     let is_part = parts::narrow(tx, Part::Outbox).await;
-    let find = statement(sql!("service/doctor/unplaced_outbox.sql")).up_to(parts::cut(tx, Part::Outbox));
+    let find = statement(UNPLACED_OUTBOX).up_to(parts::cut(tx, Part::Outbox));
     let found: OddRows = tx.row("look for outbox rows without a position", find).await?;
     Ok((found.count > 0 || !is_part).then_some(found))
 }

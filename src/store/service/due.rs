@@ -3,7 +3,8 @@
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, FilterContext, on_dead_letters};
+use super::filters::{self, FilterContext};
+use super::fragments::PASSING;
 use super::judged::Admitted;
 use super::parts;
 use crate::domain::dead_letter::DeadLetter;
@@ -12,6 +13,10 @@ use crate::domain::status::RecoveryStatus;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, columns};
+
+queries! {
+    DUE = [PASSING, sql!("service/dead_letters/due.sql")], needs: ["wh_dead_letters"];
+}
 
 /// The sort key of a due dead letter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,17 +43,12 @@ pub async fn list(
     if parts::narrow_dead_letters(tx, &open).await? {
         parts::leave_out(tx, "older dead letters that may be due sooner, or overdue,");
     }
-    let list = filters::dead_letters(
-        on_dead_letters!("service/dead_letters/due.sql"),
-        filter,
-        &Admitted::ANY,
-        FilterContext::by(tx),
-    )
-    .bind(after.map(|(place, _)| place.due_at))
-    .bind(after.map(|(place, _)| place.dead_letter_id))
-    .bind(after.is_some_and(|(_, inclusive)| inclusive))
-    .bind(limit)
-    .bind(ERROR_TEXT)
-    .bind(tx.capabilities().recovery().follows_message);
+    let list = filters::dead_letters(DUE, filter, &Admitted::ANY, FilterContext::by(tx))
+        .bind(after.map(|(place, _)| place.due_at))
+        .bind(after.map(|(place, _)| place.dead_letter_id))
+        .bind(after.is_some_and(|(_, inclusive)| inclusive))
+        .bind(limit)
+        .bind(ERROR_TEXT)
+        .bind(tx.capabilities().recovery().follows_message);
     tx.keyed("list the dead letters that are due", "dead_letter_id", list).await
 }

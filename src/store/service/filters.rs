@@ -1,6 +1,6 @@
 //! Binds filters to SQL.
 //!
-//! Each table's filter is defined once, in a `passing*.sql` file that is prepended to other statements, so lists,
+//! Each table's filter is defined once, in a `passing*.sql` file that comes first in other statements, so lists,
 //! counts and changes see the same rows.
 
 use serde_json::{Value, json};
@@ -14,39 +14,10 @@ use crate::domain::status::RecoveryStatus;
 use crate::domain::tools::glob::Glob;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::depth::Cut;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::{Sql, Statement, statement};
-
-/// Builds a statement on the filtered dead letters from one or more files. Its own parameters start at $18.
-macro_rules! on_dead_letters {
-    ($($file:literal),+) => {
-        concat!(sql!("service/dead_letters/passing.sql"), $(sql!($file)),+)
-    };
-}
-
-pub(in crate::store) use on_dead_letters;
-
-/// Runs `sql` on the filtered rows of each work table, in one statement. Its own parameters start at $18.
-///
-/// The tables share a statement because each statement costs two round trips. Inbox rows without a state row get a
-/// separate branch, so they do not worsen the plan for the rest. They were never tried, so a filter that requires tries
-/// saves the time to parse that branch.
-pub(in crate::store) fn on_work_rows(tx: &ReadTx<'_>, filter: &WorkFilter, sql: &str) -> String {
-    let inboxes: &[&str] = match tx.capabilities().split_inbox() {
-        false => &["inbox_rows"],
-        true if filter.messages.attempts.least > Some(0) => &["stateful_inbox"],
-        true => &["stateful_inbox", "stateless_inbox"],
-    };
-    let branch = |passing: &str| format!("({passing}{sql})");
-    let inbox =
-        |shape: &&str| branch(&sql!("service/work_rows/passing_inbox.sql").replace("inbox_rows", shape));
-    let mut branches = vec![branch(sql!("service/work_rows/passing_outbox.sql"))];
-    branches.extend(inboxes.iter().map(inbox));
-    branches.push(branch(sql!("service/work_rows/passing_perspective.sql")));
-    branches.join(" UNION ALL ")
-}
+use crate::store::postgres::statement::{Statement, statement};
 
 /// The facts about the service that are needed to evaluate a dead letter filter.
 #[derive(Clone, Copy, Debug)]
@@ -74,7 +45,7 @@ impl FilterContext {
 /// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that SQL cannot
 /// evaluate.
 pub(in crate::store) fn dead_letters(
-    sql: &'static str,
+    sql: Query,
     filter: &DeadLetterFilter,
     admitted: &Admitted,
     seen: FilterContext,
@@ -87,13 +58,13 @@ pub(in crate::store) fn dead_letters(
 }
 
 /// Like [`dead_letters`], with a filter that every dead letter passes.
-pub(super) fn unfiltered(sql: &'static str, tx: &ReadTx<'_>) -> Statement {
+pub(super) fn unfiltered(sql: Query, tx: &ReadTx<'_>) -> Statement {
     dead_letters(sql, &DeadLetterFilter::default(), &Admitted::ANY, FilterContext::by(tx))
 }
 
 /// Like [`dead_letters`], for work rows. `now` is the server's clock.
 pub(in crate::store) fn work_rows(
-    sql: impl Into<Sql>,
+    sql: Query,
     filter: &WorkFilter,
     admitted: &Admitted,
     now: Instant,
@@ -103,7 +74,7 @@ pub(in crate::store) fn work_rows(
 
 /// Like [`work_rows`], but the scan of the outbox stops at `cut`.
 pub(super) fn work_rows_up_to(
-    sql: impl Into<Sql>,
+    sql: Query,
     filter: &WorkFilter,
     admitted: &Admitted,
     now: Instant,
@@ -116,18 +87,7 @@ pub(super) fn work_rows_up_to(
         .bind(admitted.0.clone())
 }
 
-/// A fast path of [`dead_letters`] for an empty filter: one round trip instead of two, and no conditions to plan.
-pub(super) fn all_dead_letters(sql: &'static str, filter: &DeadLetterFilter) -> Option<Inline> {
-    (!filter.narrows()).then(|| Inline::new(sql).nulls(17))
-}
-
-/// Like [`all_dead_letters`], for work rows filtered only by minimum attempts.
-pub(super) fn often_tried_work_rows(sql: impl Into<Sql>, filter: &WorkFilter) -> Option<Inline> {
-    let least = filter.least_attempts_alone()?;
-    Some(Inline::new(sql).nulls(7).int(least).nulls(9))
-}
-
-fn messages(sql: impl Into<Sql>, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement {
+fn messages(sql: Query, filter: &MessageFilter, now: Instant, cut: Option<Cut>) -> Statement {
     statement(sql)
         .up_to(cut)
         .bind(any(filter.failure_reasons.iter().map(|reason| reason.as_i32()).collect()))

@@ -17,12 +17,16 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
-/// Builds the statement that searches the next batch of a place.
-macro_rules! having {
-    ($next:literal) => {
-        concat!(sql!($next), sql!("service/find/having.sql"))
-    };
+queries! {
+    NEXT_DEAD_LETTERS = [sql!("service/find/next_dead_letters.sql"), HAVING], needs: ["wh_dead_letters"];
+    NEXT_OUTBOX = [sql!("service/find/next_outbox.sql"), HAVING];
+    NEXT_INBOX = [sql!("service/find/next_inbox.sql"), HAVING];
+    NEXT_PROJECTIONS = [sql!("service/find/next_projections.sql"), HAVING];
+    NEXT_EVENTS = [sql!("service/find/next_events.sql"), HAVING];
 }
+
+/// Follows a query for the next batch of a place, and searches that batch.
+const HAVING: &str = sql!("service/find/having.sql");
 
 /// The minimum batch size, in rows.
 const MIN_BATCH: i64 = 50;
@@ -177,13 +181,13 @@ pub async fn search(
         Place::DeadLetters if !tx.capabilities().dead_letters() => {
             return Ok(SearchOutcome { complete: true, ..SearchOutcome::default() });
         }
-        Place::DeadLetters => (having!("service/find/next_dead_letters.sql"), None),
-        Place::FailedOutbox => (having!("service/find/next_outbox.sql"), Some(true)),
-        Place::Outbox => (having!("service/find/next_outbox.sql"), Some(false)),
-        Place::FailedInbox => (having!("service/find/next_inbox.sql"), Some(true)),
-        Place::Inbox => (having!("service/find/next_inbox.sql"), Some(false)),
-        Place::FailedProjections => (having!("service/find/next_projections.sql"), None),
-        Place::Events => (having!("service/find/next_events.sql"), None),
+        Place::DeadLetters => (NEXT_DEAD_LETTERS, None),
+        Place::FailedOutbox => (NEXT_OUTBOX, Some(true)),
+        Place::Outbox => (NEXT_OUTBOX, Some(false)),
+        Place::FailedInbox => (NEXT_INBOX, Some(true)),
+        Place::Inbox => (NEXT_INBOX, Some(false)),
+        Place::FailedProjections => (NEXT_PROJECTIONS, None),
+        Place::Events => (NEXT_EVENTS, None),
     };
     let mut searched = SearchOutcome::default();
     let (mut before, mut portion) = (Uuid::max(), FIRST_BATCH);

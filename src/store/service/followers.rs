@@ -8,6 +8,11 @@ use crate::error::Result;
 use crate::store::postgres::read::{ReadTx, columns};
 use crate::store::postgres::statement::statement;
 
+queries! {
+    OUTBOX = [sql!("service/followers/outbox.sql")];
+    PERSPECTIVE = [sql!("service/followers/perspective.sql")];
+}
+
 /// The maximum number of rows to read.
 const ROWS: i64 = 10_000;
 
@@ -22,11 +27,9 @@ pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<
     let find = match table {
         WorkTable::Outbox => {
             let grouped = tx.capabilities().grouped_rows_block();
-            statement(sql!("service/followers/outbox.sql")).bind(of.to_vec()).bind(ROWS).bind(grouped)
+            statement(OUTBOX).bind(of.to_vec()).bind(ROWS).bind(grouped)
         }
-        WorkTable::Perspective => {
-            statement(sql!("service/followers/perspective.sql")).bind(of.to_vec()).bind(ROWS)
-        }
+        WorkTable::Perspective => statement(PERSPECTIVE).bind(of.to_vec()).bind(ROWS),
         WorkTable::Inbox => return Ok(Some(Vec::new())),
     };
     let line: Option<Vec<QueuedRow>> = tx.rows_in_time("look at what waits behind the rows", find).await?;

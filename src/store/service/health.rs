@@ -6,8 +6,17 @@ use uuid::Uuid;
 use super::hindrances;
 use crate::domain::diagnosis::{Circumstances, Symptoms, Topic};
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, columns, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    ROLES = [sql!("service/health/roles.sql")], needs: ["wh_role_assignments", "function wh_role_is_held"];
+    SCHEDULES = [sql!("service/health/schedules.sql")], needs: ["wh_schedules"];
+    EVENT_BODIES = [sql!("service/health/event_bodies.sql")], needs: ["wh_event_body"];
+    REWINDS = [sql!("service/health/rewinds.sql")];
+    MAINTENANCE = [sql!("service/health/maintenance.sql")],
+        needs: ["wh_settings", "wh_message_deduplication"];
+}
 
 pub(super) const ROLE_IS_HELD: &str = "wh_role_is_held";
 /// The functions of the service that the diagnosis calls.
@@ -27,34 +36,32 @@ pub enum Extent {
 }
 
 /// The query behind [`symptoms`], for prefetching.
-pub fn ask(tx: &ReadTx<'_>, topic: Topic, extent: Extent) -> Option<Inline> {
+pub fn ask(tx: &ReadTx<'_>, topic: Topic, extent: Extent) -> Option<Statement> {
     let can_check = |tables: &[&str]| tables.iter().all(|table| tx.can_check(table));
-    let within = |sql: &'static str| match extent {
-        Extent::Quick => Inline::new(sql).nulls(1).int(QUICK_ROWS),
-        Extent::Whole => Inline::new(sql).nulls(2),
-        Extent::Stream(stream) => Inline::new(sql).id(stream).nulls(1),
+    let (stream, limit) = match extent {
+        Extent::Quick => (None, Some(QUICK_ROWS)),
+        Extent::Whole => (None, None),
+        Extent::Stream(stream) => (Some(stream), None),
     };
+    let within = |query| statement(query).bind(stream).bind(limit);
     match topic {
         // It is read with the circumstances, because it also explains single rows.
         Topic::PartitionMap => None,
         Topic::Roles => (tx.can_call(ROLE_IS_HELD)
             && can_check(&["wh_role_assignments", "wh_instance_evictions"]))
-        .then(|| Inline::new(sql!("service/health/roles.sql"))),
-        Topic::Schedules => {
-            can_check(&["wh_schedules"]).then(|| within(sql!("service/health/schedules.sql")))
-        }
+        .then(|| statement(ROLES)),
+        Topic::Schedules => can_check(&["wh_schedules"]).then(|| within(SCHEDULES)),
         Topic::EventBodies => can_check(&["wh_event_body", "wh_event_store", "wh_perspective_events"])
-            .then(|| within(sql!("service/health/event_bodies.sql"))),
-        Topic::Rewinds => {
-            can_check(&["wh_perspective_cursors"]).then(|| within(sql!("service/health/rewinds.sql")))
+            .then(|| within(EVENT_BODIES)),
+        Topic::Rewinds => can_check(&["wh_perspective_cursors"]).then(|| within(REWINDS)),
+        Topic::Maintenance => {
+            can_check(&["wh_settings", "wh_message_deduplication"]).then(|| statement(MAINTENANCE))
         }
-        Topic::Maintenance => can_check(&["wh_settings", "wh_message_deduplication"])
-            .then(|| Inline::new(sql!("service/health/maintenance.sql"))),
     }
 }
 
 /// The queries behind [`checkup`], for prefetching.
-pub fn ask_all(tx: &ReadTx<'_>, extent: Extent) -> Vec<Inline> {
+pub fn ask_all(tx: &ReadTx<'_>, extent: Extent) -> Vec<Statement> {
     Topic::ALL.into_iter().filter_map(|topic| ask(tx, topic, extent)).collect()
 }
 

@@ -11,8 +11,49 @@ use super::work_rows::RowKey;
 use crate::domain::diagnosis::{Circumstances, HeldBack, IdleInstance, PartitionOwner, Partitions, RowFacts};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    // Counts outbox messages held back too long for their event's commit sequence (facts §4), and returns the earliest. The
+    // only symptom in the rows is a rising attempt count. An index covers the few events without a sequence.
+    UNSTAMPED = ["
+        SELECT count(*) AS count, (array_agg(w.message_id ORDER BY w.created_at, w.message_id))[1] AS first
+        FROM wh_event_store AS e
+        JOIN outbox_rows AS w ON w.message_id = e.event_id
+        WHERE e.commit_sequence IS NULL AND w.processed_at IS NULL AND w.sequence_hold_until > now()
+          AND w.created_at < now() - interval '60 seconds'"],
+        needs: ["wh_outbox.sequence_hold_until", "wh_event_store.commit_sequence"];
+
+    PARTITIONS = [sql!("service/streams/partitions.sql")], needs: ["wh_partition_ownership", "wh_settings"];
+
+    // Lists the instances that the service gives no work, whether or not they are alive (facts §1.7).
+    IDLE = ["
+        SELECT i.instance_id, i.lifecycle_phase::text AS phase, i.startup_stage::int AS stage
+        FROM wh_service_instances AS i
+        WHERE NOT wh_instance_may_claim(i)"],
+        needs: ["function wh_instance_may_claim"];
+
+    // Whether the partition map allows claims. It only matters in map mode (facts §1.19).
+    STREAMS_MAP_IS_VALID = ["
+        SELECT CASE WHEN EXISTS (
+                   SELECT FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'
+               ) THEN wh_partition_map_is_valid() ELSE true END AS valid"],
+        needs: ["wh_settings", "function wh_partition_map_is_valid"];
+
+    // Reads the hold deadline of outbox messages whose events have no commit sequence yet (facts §4).
+    // $1 ids
+    HELD = ["
+        SELECT w.message_id AS id, w.sequence_hold_until AS until
+        FROM outbox_rows AS w
+        JOIN wh_event_store AS e ON e.event_id = w.message_id
+        WHERE w.message_id = ANY ($1) AND w.sequence_hold_until > now() AND e.commit_sequence IS NULL"],
+        needs: ["wh_outbox.sequence_hold_until", "wh_event_store.commit_sequence"];
+
+    PARTITION_OWNERS = [sql!("service/streams/partition_owners.sql")],
+        needs: ["wh_partition_ownership", "wh_settings", "wh_inbox_state"];
+}
 
 pub(super) const DOING: &str = "look for what keeps messages waiting";
 
@@ -43,23 +84,23 @@ pub async fn are_possible(tx: &mut ReadTx<'_>) -> Result<bool> {
 }
 
 /// Asks for the outbox messages of the service that wait until their events are stamped: a [`HeldBack`].
-pub(super) fn unstamped(tx: &ReadTx<'_>) -> Inline {
-    Inline::new(if stamps(tx) { sql!("service/streams/unstamped.sql") } else { "" })
+pub(super) fn unstamped(tx: &ReadTx<'_>) -> Statement {
+    statement(if stamps(tx) { UNSTAMPED } else { NOTHING })
 }
 
 /// Asks who owns the partitions: [`Partitions`].
-pub(super) fn partitions(tx: &ReadTx<'_>) -> Inline {
-    Inline::new(if maps(tx) { sql!("service/streams/partitions.sql") } else { "" })
+pub(super) fn partitions(tx: &ReadTx<'_>) -> Statement {
+    statement(if maps(tx) { PARTITIONS } else { NOTHING })
 }
 
 /// Asks what keeps live instances from claiming work; see [`add_claims`].
-pub(super) fn claims(tx: &ReadTx<'_>) -> [Inline; 2] {
+pub(super) fn claims(tx: &ReadTx<'_>) -> [Statement; 2] {
     let has_map = tx.can_call(MAP_IS_VALID)
         && tx.can_check("wh_published_partition_assignment")
         && tx.can_check("wh_settings");
     [
-        Inline::new(if tx.can_call(MAY_CLAIM) { sql!("service/instances/idle.sql") } else { "" }),
-        Inline::new(if has_map { sql!("service/streams/map_is_valid.sql") } else { "" }),
+        statement(if tx.can_call(MAY_CLAIM) { IDLE } else { NOTHING }),
+        statement(if has_map { STREAMS_MAP_IS_VALID } else { NOTHING }),
     ]
 }
 
@@ -76,13 +117,13 @@ pub(super) fn add_claims(around: &mut Circumstances, idle: &[PgRow], map: &[PgRo
 }
 
 /// Asks until when outbox messages wait for their events to be stamped; see [`add`].
-pub(super) fn held(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
-    Inline::new(if stamps(tx) { sql!("service/streams/held.sql") } else { "" }).ids(ids)
+pub(super) fn held(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+    statement(if stamps(tx) { HELD } else { NOTHING }).bind(ids)
 }
 
 /// Asks who owns the partitions of rows; see [`add`].
-pub(super) fn owners(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
-    Inline::new(if maps(tx) { sql!("service/streams/partition_owners.sql") } else { "" }).ids(ids)
+pub(super) fn owners(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+    statement(if maps(tx) { PARTITION_OWNERS } else { NOTHING }).bind(ids)
 }
 
 #[derive(FromRow)]

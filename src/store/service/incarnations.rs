@@ -14,9 +14,48 @@ use crate::domain::incarnation::Incarnation;
 use crate::domain::message;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{Decoded, ReadTx};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    INCARNATIONS = [sql!("service/dead_letters/incarnations.sql")], needs: ["wh_dead_letters"];
+
+    // Reads the bodies as text, so they can be shown without being serialized again.
+    // $1 dead letters
+    ENVELOPES = ["
+        SELECT d.dead_letter_id AS id, d.envelope::text AS body, d.metadata::text AS metadata, NULL::text AS scope
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1)"],
+        needs: ["wh_dead_letters"];
+
+    // The frames of a stack, outermost last.
+    // $1 stack
+    STACK = ["
+        SELECT f.frame::text AS frame
+        FROM wh_stack_links AS l
+        JOIN wh_stack_frames AS f ON f.frame_id = l.frame_id
+        WHERE l.stack_id = $1
+        ORDER BY l.position"],
+        needs: ["wh_stack_links", "wh_stack_frames"];
+
+    HOMES = [sql!("service/dead_letters/homes.sql")];
+
+    // Switches the search_path to another schema for the rest of the transaction, or restores it.
+    // $1 schema (null: take $2 as it is)  $2 search_path
+    SEARCH_SCHEMA = ["
+        SELECT pg_catalog.set_config(
+            'search_path', coalesce('pg_catalog, ' || pg_catalog.quote_ident($1), $2), true
+        ) AS search_path"];
+
+    // Finds copies of these dead letters in the schema on the search_path.
+    // $1 dead letters
+    ELSEWHERE = ["
+        SELECT d.dead_letter_id, d.recovered_at IS NOT NULL AS recovered
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1)"],
+        needs: ["wh_dead_letters"];
+}
 
 /// Reads all dead letters of these messages, newest first. A dead letter id stands for its message. `whole_errors`
 /// includes the full error texts, which can be megabytes.
@@ -26,25 +65,22 @@ pub async fn of_messages(
     whole_errors: bool,
 ) -> Result<Vec<Decoded<Incarnation>>> {
     tx.capabilities().require_dead_letters()?;
-    let find = statement(sql!("service/dead_letters/incarnations.sql"))
-        .bind(ids.to_vec())
-        .bind(ERROR_TEXT)
-        .bind(whole_errors);
+    let find = statement(INCARNATIONS).bind(ids.to_vec()).bind(ERROR_TEXT).bind(whole_errors);
     tx.decoded(FIND, "dead_letter_id", find).await
 }
 
 pub(super) const FIND: &str = "find the dead letters";
 
 /// The query behind [`of_messages`], for batching. Empty if the service keeps no dead letters.
-pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Inline {
+pub(in crate::store) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
     if !tx.capabilities().dead_letters() {
-        return Inline::new("");
+        return statement(NOTHING);
     }
-    Inline::new(sql!("service/dead_letters/incarnations.sql")).ids(ids).int(ERROR_TEXT).flag(false)
+    statement(INCARNATIONS).bind(ids).bind(ERROR_TEXT).bind(false)
 }
 
 pub async fn envelopes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, StoredBody>> {
-    let find = statement(sql!("service/dead_letters/envelopes.sql")).bind(ids.to_vec());
+    let find = statement(ENVELOPES).bind(ids.to_vec());
     let bodies: Vec<StoredBody> = tx.rows("read the bodies", find).await?;
     Ok(bodies.into_iter().map(|body| (body.id, body)).collect())
 }
@@ -59,7 +95,7 @@ pub async fn stack(tx: &mut ReadTx<'_>, stack_id: &str) -> Result<Vec<String>> {
     if !tx.capabilities().table("wh_stack_links") || !tx.capabilities().table("wh_stack_frames") {
         return Ok(Vec::new());
     }
-    let find = statement(sql!("service/dead_letters/stack.sql")).bind(stack_id.to_owned());
+    let find = statement(STACK).bind(stack_id.to_owned());
     let frames: Vec<Frame> = tx.rows("read the stack", find).await?;
     Ok(frames.into_iter().map(|frame| frame.frame).collect())
 }
@@ -97,20 +133,17 @@ struct CopyRow {
 pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaCopies> {
     let doing = "look into the other schemas";
     let own = tx.capabilities().dead_letter_home().to_owned();
-    let homes: Vec<DeadLetterSchema> =
-        tx.rows(doing, statement(sql!("service/dead_letters/homes.sql"))).await?;
+    let homes: Vec<DeadLetterSchema> = tx.rows(doing, statement(HOMES)).await?;
     let mut elsewhere = OtherSchemaCopies::default();
     let Some(own_path) = homes.first().map(|home| home.search_path.clone()) else { return Ok(elsewhere) };
-    let enter = |schema: Option<String>| {
-        statement(sql!("service/session/search_schema.sql")).bind(schema).bind(own_path.clone())
-    };
+    let enter = |schema: Option<String>| statement(SEARCH_SCHEMA).bind(schema).bind(own_path.clone());
     for home in homes.into_iter().filter(|home| home.schema != own) {
         if !home.readable {
             elsewhere.unreadable.push(home.schema);
             continue;
         }
         tx.raw_rows(doing, enter(Some(home.schema.clone()))).await?;
-        let find = statement(sql!("service/dead_letters/elsewhere.sql")).bind(ids.to_vec());
+        let find = statement(ELSEWHERE).bind(ids.to_vec());
         let found: Vec<CopyRow> = tx.rows(doing, find).await?;
         tx.raw_rows(doing, enter(None)).await?;
         for found in found {

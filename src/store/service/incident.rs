@@ -2,13 +2,24 @@
 
 use sqlx::FromRow;
 
-use super::filters::{self, on_dead_letters};
-use super::overview::on_unprocessed;
+use super::filters;
+use super::fragments::{PASSING, SCOPED, UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::window::{Series, Window};
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+
+queries! {
+    DEATHS = [sql!("service/incident/deaths.sql")], needs: ["wh_dead_letters"];
+    AFFECTED = [PASSING, SCOPED, sql!("service/incident/affected.sql")], needs: ["wh_dead_letters"];
+    MONEY = [sql!("service/incident/money.sql")], needs: ["wh_dead_letters"];
+    BACKLOG_OUTBOX = [UNPROCESSED_OUTBOX, BY_PERIOD];
+    BACKLOG_INBOX = [UNPROCESSED_INBOX, BY_PERIOD];
+    BACKLOG_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, BY_PERIOD];
+}
+
+const BY_PERIOD: &str = sql!("service/incident/backlog.sql");
 
 #[derive(FromRow)]
 struct PeriodRow {
@@ -49,10 +60,7 @@ pub struct BodySum {
 
 pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<Deaths> {
     tx.capabilities().require_dead_letters()?;
-    let count = statement(sql!("service/incident/deaths.sql"))
-        .bind(window.since)
-        .bind(window.until)
-        .bind(edges(window));
+    let count = statement(DEATHS).bind(window.since).bind(window.until).bind(edges(window));
     let rows: Vec<PeriodRow> = tx.rows("count the dead letters", count).await?;
     Ok(Deaths {
         recovered: series(window, &rows, |row| row.recovered),
@@ -62,15 +70,20 @@ pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<Deaths> {
 
 /// The rows of a table that are unprocessed now, by when they were stored.
 pub async fn backlog(tx: &mut ReadTx<'_>, window: &Window, table: WorkTable) -> Result<Series> {
-    let sql = on_unprocessed(table, sql!("service/incident/backlog.sql"));
-    let rows: Vec<PeriodRow> = tx.rows("count the backlog", statement(sql).bind(edges(window))).await?;
+    let query = match table {
+        WorkTable::Outbox => BACKLOG_OUTBOX,
+        WorkTable::Inbox => BACKLOG_INBOX,
+        WorkTable::Perspective => BACKLOG_PERSPECTIVE,
+    };
+
+    let rows: Vec<PeriodRow> = tx.rows("count the backlog", statement(query).bind(edges(window))).await?;
     Ok(series(window, &rows, |row| row.count))
 }
 
 /// Up to `limit` tenants and as many customers, those with the most dead letters first.
 pub async fn affected(tx: &mut ReadTx<'_>, window: &Window, limit: i64) -> Result<Vec<Affected>> {
     tx.capabilities().require_dead_letters()?;
-    let sql = on_dead_letters!("service/dead_letters/scoped.sql", "service/incident/affected.sql");
+    let sql = AFFECTED;
     let count = filters::unfiltered(sql, tx).bind(window.since).bind(window.until).bind(limit);
     tx.rows("count the dead letters by customer", count).await
 }
@@ -83,7 +96,7 @@ pub async fn money(
     currency: Option<Vec<String>>,
 ) -> Result<Vec<BodySum>> {
     tx.capabilities().require_dead_letters()?;
-    let sum = statement(sql!("service/incident/money.sql")).bind(window.since).bind(window.until);
+    let sum = statement(MONEY).bind(window.since).bind(window.until);
     tx.rows("sum the amounts", sum.bind(amount).bind(currency)).await
 }
 

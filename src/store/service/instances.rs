@@ -8,10 +8,15 @@ use uuid::Uuid;
 
 use crate::domain::diagnosis::InstanceFacts;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::failure::RULE;
 use crate::store::postgres::read::{ReadTx, columns, read};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    ALIVE_BY_RULE = [sql!("service/instances/alive_by_rule.sql")], needs: ["function wh_instance_is_live"];
+    ALIVE_BY_SIGNS = [sql!("service/instances/alive_by_signs.sql")];
+    OTHERS_WORK = [sql!("service/instances/others_work.sql")];
+}
 
 columns!(InstanceFacts {
     instance_id,
@@ -32,10 +37,10 @@ pub async fn list(tx: &mut ReadTx<'_>) -> Result<Vec<InstanceFacts>> {
 pub(super) const DOING: &str = "list the instances";
 
 /// The query behind [`list`], for batching. If the service has a liveness function, that function alone decides.
-pub(in crate::store) fn ask(tx: &ReadTx<'_>) -> Inline {
-    Inline::new(match tx.capabilities().function(RULE) {
-        true => sql!("service/instances/alive_by_rule.sql"),
-        false => sql!("service/instances/alive_by_signs.sql"),
+pub fn ask(tx: &ReadTx<'_>) -> Statement {
+    statement(match tx.capabilities().function(RULE) {
+        true => ALIVE_BY_RULE,
+        false => ALIVE_BY_SIGNS,
     })
 }
 
@@ -55,6 +60,6 @@ struct Busy {
 /// Whether other programs may have used this server within `lately`. Sessions of other roles count as active if we
 /// cannot inspect them.
 pub async fn others_work(tx: &mut ReadTx<'_>, lately: Duration) -> Result<bool> {
-    let ask = statement(sql!("service/instances/others_work.sql")).bind(lately.as_secs_f64() * 1000.0);
+    let ask = statement(OTHERS_WORK).bind(lately.as_secs_f64() * 1000.0);
     Ok(tx.row::<Busy>("see whether others work", ask).await?.others_work)
 }

@@ -12,13 +12,64 @@ use super::capabilities::Capabilities;
 use super::configured::{self, ConfiguredQuery};
 use super::{service_settings, streams};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
-use crate::domain::invariant::{BuiltIn, Invariant, Query, Violation, merged, violations};
+use crate::domain::invariant::{self, BuiltIn, Invariant, Violation, merged, violations};
 use crate::domain::message;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    // The messages among these that a receptor has handled since a time. No index serves this, so it is read only while the
+    // table is small (see service/messages/unsearched.sql).
+    // $1 messages  $2 since
+    pub(in crate::store) RECEPTORS = ["
+        SELECT DISTINCT r.event_id AS id
+        FROM wh_receptor_processing AS r
+        WHERE r.event_id = ANY ($1) AND r.completed_at >= $2 AND pg_relation_size('wh_receptor_processing') <= 64 * 1024 * 1024"],
+        needs: ["wh_receptor_processing.event_id"];
+
+    // Finds inbox rows that are never claimed because their state row is missing (facts §1.3).
+    // $1 limit
+    INBOX_WITHOUT_STATE = ["
+        SELECT i.message_id::text AS key,
+               jsonb_build_object('message_type', i.message_type, 'stream_id', i.stream_id, 'received_at', i.received_at) AS details
+        FROM stateless_inbox AS i
+        ORDER BY i.received_at, i.message_id
+        LIMIT $1"],
+        needs: ["wh_inbox_state"];
+
+    IN_TWO_PLACES = [sql!("service/invariants/in_two_places.sql")],
+        needs: ["wh_dead_letters", "public.wh_dead_letters"];
+    LEASES = [sql!("service/invariants/leases.sql")];
+    PERSPECTIVE_EVENT_WITHOUT_EVENT = [sql!("service/invariants/perspective_event_without_event.sql")];
+    PARKED = [sql!("service/invariants/parked.sql")];
+    TWO_INCARNATIONS = [sql!("service/invariants/two_incarnations.sql")], needs: ["wh_dead_letters"];
+
+    // Work rows that were claimed more often than the cap allows and never reported an error (facts §3.3).
+    // $1 limit  $2 the cap
+    PAST_CAP = ["
+        SELECT w.id::text AS key,
+               jsonb_build_object('table', w.name, 'stream_id', w.stream_id, 'attempts', w.attempts) AS details
+        FROM work AS w
+        WHERE w.processed_at IS NULL AND w.attempts > $2 AND (w.status & 32768) = 0 AND w.error IS NULL
+        LIMIT $1"];
+
+    DELETION = [sql!("service/invariants/deletion.sql")];
+    BLOCKED_FOR_EVER = [sql!("service/invariants/blocked_for_ever.sql")];
+    RECOVERED_PROJECTION = [sql!("service/invariants/recovered_projection.sql")], needs: ["wh_dead_letters"];
+
+    // Lists the message types that have a handler. A registry with only perspectives says nothing about what receptors
+    // handle.
+    HANDLED = ["
+        SELECT DISTINCT a.message_type AS text
+        FROM wh_message_associations AS a
+        WHERE EXISTS (SELECT FROM wh_message_associations AS other WHERE other.association_type <> 'perspective')"],
+        needs: ["wh_message_associations"];
+
+    RECOVERED_INBOX = [sql!("service/invariants/recovered_inbox.sql")], needs: ["wh_dead_letters"];
+}
 
 /// The maximum number of rows read per query. Nothing is known about rows beyond it.
 const MAX_ROWS: i64 = 10_000;
@@ -44,17 +95,17 @@ pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) ->
     let at = tx.now();
     let limit = invariant.timeout.unwrap_or(limit);
     let (found, read) = match &invariant.query {
-        Query::Configured(sql) => {
+        invariant::Query::Configured(sql) => {
             let query = ConfiguredQuery { sql, arguments: &[], limit: MAX_ROWS, timeout: Some(limit) };
             let rows = configured::rows(tx, "run its query", query).await?;
             let count = rows.len();
             (violations(rows), count)
         }
-        Query::BuiltIn(built_in) => {
+        invariant::Query::BuiltIn(built_in) => {
             if !applies(*built_in, tx.capabilities()) {
                 return Ok(None);
             }
-            tx.batch("set a time limit", [Inline::limit(limit)]).await?;
+            tx.limit(limit).await?;
             let ViolationScan { violations, read } = look(tx, *built_in).await?;
             (merged(violations), read)
         }
@@ -105,36 +156,27 @@ struct ViolationScan {
 }
 
 async fn look(tx: &mut ReadTx<'_>, built_in: BuiltIn) -> Result<ViolationScan> {
-    let one = |sql: &'static str| statement(sql).bind(MAX_ROWS);
+    let one = |sql: Query| statement(sql).bind(MAX_ROWS);
     match built_in {
-        BuiltIn::InboxWithoutState => {
-            found(tx, one(sql!("service/invariants/inbox_without_state.sql"))).await
-        }
+        BuiltIn::InboxWithoutState => found(tx, one(INBOX_WITHOUT_STATE)).await,
         BuiltIn::RecoveredButNowhere => recovered_but_nowhere(tx).await,
-        BuiltIn::DeadLetterInTwoPlaces => found(tx, one(sql!("service/invariants/in_two_places.sql"))).await,
+        BuiltIn::DeadLetterInTwoPlaces => found(tx, one(IN_TWO_PLACES)).await,
         BuiltIn::LeaseOfGoneInstance => {
             let held = streams::circumstances(tx).await?.instances_needing_no_operator();
-            found(tx, one(sql!("service/invariants/leases.sql")).bind(held)).await
+            found(tx, one(LEASES).bind(held)).await
         }
-        BuiltIn::PerspectiveEventWithoutEvent => {
-            found(tx, one(sql!("service/invariants/perspective_event_without_event.sql"))).await
-        }
+        BuiltIn::PerspectiveEventWithoutEvent => found(tx, one(PERSPECTIVE_EVENT_WITHOUT_EVENT)).await,
         BuiltIn::ParkedPastUntil => {
             let service = tx.capabilities().service.clone();
-            found(tx, one(sql!("service/invariants/parked.sql")).bind(service)).await
+            found(tx, one(PARKED).bind(service)).await
         }
-        BuiltIn::TwoUnrecoveredIncarnations => {
-            found(tx, one(sql!("service/invariants/two_incarnations.sql"))).await
-        }
-        BuiltIn::PastCapWithoutError => {
-            found(tx, one(sql!("service/invariants/past_cap.sql")).bind(DEFAULT_MAX_ATTEMPTS)).await
-        }
+        BuiltIn::TwoUnrecoveredIncarnations => found(tx, one(TWO_INCARNATIONS)).await,
+        BuiltIn::PastCapWithoutError => found(tx, one(PAST_CAP).bind(DEFAULT_MAX_ATTEMPTS)).await,
         BuiltIn::StreamBlockedForEver => blocked_for_ever(tx).await,
         BuiltIn::InboxAboutToBeDeleted => {
             let retention = service_settings::stuck_inbox_retention(tx).await?;
             let before = tx.now().saturating_sub(retention.saturating_sub(MARGIN.min(retention / 4)));
-            found(tx, one(sql!("service/invariants/deletion.sql")).bind(before).bind(retention.as_secs_f64()))
-                .await
+            found(tx, one(DELETION).bind(before).bind(retention.as_secs_f64())).await
         }
     }
 }
@@ -154,7 +196,7 @@ struct Parked {
 /// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.
 async fn blocked_for_ever(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let grouped = tx.capabilities().grouped_rows_block();
-    let find = statement(sql!("service/invariants/blocked_for_ever.sql")).bind(MAX_ROWS).bind(grouped);
+    let find = statement(BLOCKED_FOR_EVER).bind(MAX_ROWS).bind(grouped);
     let parked: Vec<Parked> = tx.rows(DOING, find).await?;
     let read = parked.len();
     let once = parked.into_iter().filter(|row| message::at_most_once(&row.metadata.0).is_some());
@@ -184,25 +226,24 @@ async fn recovered_but_nowhere(tx: &mut ReadTx<'_>) -> Result<ViolationScan> {
     let receptors = capabilities.column("wh_receptor_processing", "event_id");
     let mut lost = ViolationScan::default();
     if capabilities.table("wh_perspective_cursors") {
-        lost =
-            found(tx, statement(sql!("service/invariants/recovered_projection.sql")).bind(MAX_ROWS)).await?;
+        lost = found(tx, statement(RECOVERED_PROJECTION).bind(MAX_ROWS)).await?;
     }
     if !associations {
         return Ok(lost);
     }
-    let handled: Vec<Text> = tx.rows(DOING, statement(sql!("service/invariants/handled.sql"))).await?;
+    let handled: Vec<Text> = tx.rows(DOING, statement(HANDLED)).await?;
     let handled: Vec<String> = handled.into_iter().map(|row| row.text).collect();
     // An empty registry proves nothing about any type.
     if handled.is_empty() {
         return Ok(lost);
     }
-    let find = statement(sql!("service/invariants/recovered_inbox.sql")).bind(MAX_ROWS).bind(handled);
+    let find = statement(RECOVERED_INBOX).bind(MAX_ROWS).bind(handled);
     let gone: Vec<Recovered> = tx.rows(DOING, find).await?;
     lost.read = lost.read.max(gone.len());
     let mut ran = BTreeSet::<Uuid>::new();
     if let (true, Some(since)) = (receptors, gone.iter().map(|row| row.recovered_at).min()) {
         let ids: Vec<Uuid> = gone.iter().map(|row| row.message_id).collect();
-        let find = statement(sql!("service/outcomes/receptors.sql")).bind(ids).bind(since);
+        let find = statement(RECEPTORS).bind(ids).bind(since);
         ran = tx.ids(DOING, find).await?;
     }
     let gone = gone.into_iter().filter(|row| !ran.contains(&row.message_id));

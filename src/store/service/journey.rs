@@ -13,8 +13,30 @@ use crate::domain::journey::{Event, Evidence};
 use crate::domain::tools::instant::Instant;
 use crate::domain::trace::MessageTrace;
 use crate::error::Result;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{Decoded, ReadTx, columns};
 use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    MESSAGES = [sql!("service/journey/messages.sql")];
+    DEAD_LETTERS = [sql!("service/journey/dead_letters.sql")], needs: ["wh_dead_letters"];
+    EVENTS = [sql!("service/journey/events.sql")];
+
+    // When each of these messages first arrived at the service.
+    // $1 messages
+    RECEIPTS = ["
+        SELECT d.message_id, d.first_seen_at FROM wh_message_deduplication AS d WHERE d.message_id = ANY ($1)"],
+        needs: ["wh_message_deduplication"];
+
+    // Finds the projection items of these events that became dead letters, using the stream index.
+    // $1 events
+    DEAD_PROJECTIONS = ["
+        SELECT DISTINCT d.source_id AS id
+        FROM wh_dead_letters AS d
+        WHERE d.stream_id = ANY (ARRAY(SELECT e.stream_id FROM wh_event_store AS e WHERE e.event_id = ANY ($1::uuid[])))
+          AND d.source_table = 'wh_perspective_events' AND d.envelope ->> 'event_id' = ANY ($1::uuid[]::text[])"],
+        needs: ["wh_dead_letters"];
+}
 
 /// How far before and after a message to search, in seconds. The range widens in steps, so that a busy service still
 /// yields the nearest messages.
@@ -41,8 +63,8 @@ pub struct Related {
 
 fn headers(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
     let sql = match place {
-        Place::Messages => sql!("service/journey/messages.sql"),
-        Place::DeadLetters => sql!("service/journey/dead_letters.sql"),
+        Place::Messages => MESSAGES,
+        Place::DeadLetters => DEAD_LETTERS,
     };
     let quoted = Value::from(text).to_string();
     statement(sql).bind(first).bind(last).bind(quoted[1..quoted.len() - 1].to_owned()).bind(ENOUGH as i64)
@@ -100,19 +122,17 @@ pub async fn related(
 /// The rows of some messages and of their projections.
 pub async fn evidence(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Evidence> {
     let doing = "follow the messages";
-    let of_messages = |sql: &'static str| statement(sql).bind(messages.to_vec());
-    let events: Vec<Event> = tx.rows(doing, of_messages(sql!("service/journey/events.sql"))).await?;
+    let of_messages = |sql: Query| statement(sql).bind(messages.to_vec());
+    let events: Vec<Event> = tx.rows(doing, of_messages(EVENTS)).await?;
     let mut receipts: Option<Vec<(Uuid, Instant)>> = None;
     if tx.capabilities().table("wh_message_deduplication") {
-        receipts = Some(tx.rows(doing, of_messages(sql!("service/journey/receipts.sql"))).await?);
+        receipts = Some(tx.rows(doing, of_messages(RECEIPTS)).await?);
     }
     let mut ids = messages.to_vec();
     ids.extend(events.iter().flat_map(|event| event.projections.iter().copied()));
     let mut dead = Vec::new();
     if tx.capabilities().dead_letters() {
-        ids.extend(
-            tx.ids::<Vec<Uuid>>(doing, of_messages(sql!("service/journey/dead_projections.sql"))).await?,
-        );
+        ids.extend(tx.ids::<Vec<Uuid>>(doing, of_messages(DEAD_PROJECTIONS)).await?);
         dead = incarnations::of_messages(tx, &ids, false).await?;
     }
     let (dead, odd_dead) = Decoded::split(dead);

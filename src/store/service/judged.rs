@@ -12,7 +12,8 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, FilterContext, on_dead_letters, on_work_rows};
+use super::filters::{self, FilterContext};
+use super::fragments::{PASSING, on_work_rows};
 use super::parts::{self, Part};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
@@ -23,9 +24,69 @@ use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::replay_facts::FORMER_DEATHS;
+
+queries! {
+    DEAD_LETTERS = [PASSING, sql!("service/judged/dead_letters.sql")], needs: ["wh_dead_letters"];
+
+    // Lists the dead letters of the given cases, with their case keys, so that each can be judged by its message's history.
+    WHICH_DEAD_LETTERS = [PASSING, "
+        SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ',
+                      coalesce(d.perspective_name, d.message_type)) AS key,
+               d.dead_letter_id AS id, d.source_table, d.source_id AS message_id
+        FROM passing AS d"],
+        needs: ["wh_dead_letters"];
+
+    // Lists dead letters that belong to a schedule, with their case keys. The caller checks their metadata for an
+    // at-most-once guarantee. Occurrences only go through the outbox.
+    ONCE_DEAD_LETTERS = [PASSING, "
+        SELECT concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ',
+                      coalesce(d.perspective_name, d.message_type)) AS key,
+               d.dead_letter_id AS id, d.source_table, jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
+        FROM passing AS d
+        WHERE d.source_table = 'wh_outbox' AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
+        needs: ["wh_dead_letters"];
+
+    WORK_ROWS = on_work_rows(sql!("service/judged/work_rows.sql"));
+
+    // Lists one work table's schedule occurrences that are parked forever, with their case keys. The caller checks their
+    // metadata for an at-most-once guarantee.
+    ONCE_WORK_ROWS = on_work_rows("
+        SELECT concat(md5(left(p.error, 4000)), ' ', p.failure_reason, ' ', p.tries, ' ',
+                      coalesce(p.message_type, p.perspective_name)) AS key,
+               p.message_id AS id, p.source_table, p.metadata
+        FROM passing AS p
+        WHERE p.scheduled_for = 'infinity' AND p.metadata::text ILIKE '%scheduleid%'");
+
+    // Lists one work table's rows of the given cases, with their case keys, so that each can be judged by its message's
+    // history.
+    WHICH_WORK_ROWS = on_work_rows("
+        SELECT concat(md5(left(p.error, 4000)), ' ', p.failure_reason, ' ', p.tries, ' ',
+                      coalesce(p.message_type, p.perspective_name)) AS key,
+               p.message_id AS id, p.source_table, p.message_id
+        FROM passing AS p");
+
+    // Reads the dead letters of some messages. The source tables are listed because the index starts with that column.
+    // $1 messages
+    DEATHS = ["
+        SELECT d.source_table, d.source_id AS message_id, d.dead_letter_id, left(d.error_text, 4000) AS error_text,
+               d.attempts_when_dlq AS attempts
+        FROM wh_dead_letters AS d
+        WHERE d.source_id = ANY ($1) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}')"],
+        needs: ["wh_dead_letters"];
+
+    // Finds which of these dead letters belong to a schedule. The caller checks their metadata for an at-most-once
+    // guarantee.
+    // $1 ids
+    SCHEDULES = ["
+        SELECT d.dead_letter_id AS id, jsonb_build_array(d.metadata, d.envelope -> 'metadata') AS metadata
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1) AND concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'"],
+        needs: ["wh_dead_letters"];
+}
 
 /// How many messages to look up per query for earlier deaths.
 const BATCH_SIZE: usize = 2_000;
@@ -190,9 +251,9 @@ pub(in crate::store) async fn dead_letters(
 ) -> Result<(Admitted, Verdicts)> {
     let seen = FilterContext::by(tx);
     let cases = |sql, keys: Admitted| filters::dead_letters(sql, filter, &keys, seen);
-    let all = cases(on_dead_letters!("service/judged/dead_letters.sql"), Admitted::ANY);
-    let which = |keys| cases(on_dead_letters!("service/judged/which_dead_letters.sql"), keys);
-    let once = cases(on_dead_letters!("service/judged/once_dead_letters.sql"), Admitted::ANY);
+    let all = cases(DEAD_LETTERS, Admitted::ANY);
+    let which = |keys| cases(WHICH_DEAD_LETTERS, keys);
+    let once = cases(ONCE_DEAD_LETTERS, Admitted::ANY);
     let found =
         judged(tx, CaseRequest { filter: &filter.messages, counts }, true, all, (which, once)).await?;
     let admitted = found.admitted(&filter.messages);
@@ -203,15 +264,10 @@ pub(in crate::store) async fn dead_letters(
 pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter) -> Result<Admitted> {
     let now = tx.now();
     let cut = parts::cut(tx, Part::Outbox);
-    let [all, which, once] = [
-        sql!("service/judged/work_rows.sql"),
-        sql!("service/judged/which_work_rows.sql"),
-        sql!("service/judged/once_work_rows.sql"),
-    ]
-    .map(|sql| on_work_rows(tx, filter, sql));
     let cases = |sql, keys: Admitted| filters::work_rows_up_to(sql, filter, &keys, now, cut);
-    let (all, once) = (cases(all, Admitted::ANY), cases(once, Admitted::ANY));
-    let which = |keys| cases(which, keys);
+    let all = cases(WORK_ROWS, Admitted::ANY);
+    let once = cases(ONCE_WORK_ROWS, Admitted::ANY);
+    let which = |keys| cases(WHICH_WORK_ROWS, keys);
     let asked = CaseRequest { filter: &filter.messages, counts: false };
     let found = judged(tx, asked, false, all, (which, once)).await?;
     Ok(found.admitted(&filter.messages))
@@ -324,13 +380,10 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Deaths> {
         deaths.0.entry(death.message_id).or_default().push(known);
     };
     let doing = "look for former deaths";
-    let there = Inline::new(sql!("service/judged/deaths.sql")).ids(messages);
+    let there = statement(DEATHS).bind(messages);
     let gone = match tx.capabilities().operations_readable {
-        true => Inline::new(sql!("service/replay/former_deaths.sql"))
-            .ids(messages)
-            .name(&tx.capabilities().service)
-            .int(ERROR_TEXT),
-        false => Inline::new(""),
+        true => statement(FORMER_DEATHS).bind(messages).bind(tx.service()).bind(ERROR_TEXT),
+        false => statement(NOTHING),
     };
     let [there, gone] = tx.batch(doing, [there, gone]).await?;
     read(doing, &there)?.into_iter().chain(read(doing, &gone)?).for_each(&mut known);
@@ -388,7 +441,7 @@ pub async fn note_guarantees(tx: &mut ReadTx<'_>, judge: &Judge, subjects: &mut 
     if asked.is_empty() {
         return Ok(());
     }
-    let look = statement(sql!("service/judged/schedules.sql")).bind(asked);
+    let look = statement(SCHEDULES).bind(asked);
     let found: Vec<Occurrence> = tx.rows("look for what may run once only", look).await?;
     let once: BTreeSet<Uuid> = found.iter().filter(|one| one.runs_once()).map(|one| one.id).collect();
     for subject in subjects.iter_mut().filter(|one| one.dead_letter_id.is_some_and(|id| once.contains(&id))) {

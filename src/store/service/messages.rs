@@ -16,6 +16,51 @@ use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read_each};
 use crate::store::postgres::statement::statement;
 
+queries! {
+    // Finds the message id of a dead letter.
+    // $1 dead letter
+    RESOLVE = ["SELECT d.source_id AS id FROM wh_dead_letters AS d WHERE d.dead_letter_id = $1"],
+        needs: ["wh_dead_letters"];
+
+    // Finds the projection work rows of an event.
+    // $1 stream  $2 event
+    PROJECTIONS = ["
+        SELECT w.event_work_id AS id FROM perspective_rows AS w WHERE w.stream_id = $1 AND w.event_id = $2"];
+
+    // Finds the projection dead letters of an event, using the stream index.
+    // $1 stream  $2 event
+    PROJECTION_DEAD_LETTERS = ["
+        SELECT DISTINCT d.source_id AS id
+        FROM wh_dead_letters AS d
+        WHERE d.stream_id = $1 AND d.source_table = 'wh_perspective_events' AND d.envelope ->> 'event_id' = $2::uuid::text"],
+        needs: ["wh_dead_letters"];
+
+    // Reads the progress of a stream's projections. Status bit 32 means flagged to rewind (facts §1.5).
+    // $1 stream  $2 projections (null: all)
+    CURSORS = ["
+        SELECT c.perspective_name::text, c.last_event_id, c.processed_at, c.error, (c.status & 32) <> 0 AS rewinding
+        FROM wh_perspective_cursors AS c
+        WHERE c.stream_id = $1 AND ($2::text[] IS NULL OR c.perspective_name = ANY ($2))
+        ORDER BY c.perspective_name"];
+
+    // Reads a schedule by id.
+    // $1 schedule
+    SCHEDULE = ["
+        SELECT s.schedule_id, s.schedule_key::text, s.next_fire_at, s.delivery_guarantee::int, s.status::int
+        FROM wh_schedules AS s
+        WHERE s.schedule_id = $1"],
+        needs: ["wh_schedules"];
+
+    // Finds messages in our record by operation or by dead letter, even if the dead letter has since been deleted.
+    // $1 operation or dead letter  $2 limit
+    MESSAGES_OF = ["
+        SELECT i.message_id AS id
+        FROM whizbang_operator.items AS i
+        WHERE (i.operation_id = $1 OR i.dead_letter_id = $1) AND i.message_id IS NOT NULL
+        ORDER BY i.operation_id, i.ordinal
+        LIMIT $2"];
+}
+
 /// Follows an id (of a message, a work row of a projection, an event or a dead letter) through the service.
 pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     let mut trace = MessageTrace {
@@ -90,7 +135,7 @@ async fn message_of(
     if !unreadable.contains(&id) {
         return Ok(id);
     }
-    let find = statement(sql!("service/messages/resolve.sql")).bind(id);
+    let find = statement(RESOLVE).bind(id);
     let message: Vec<Uuid> = tx.ids("find the dead letter", find).await?;
     Ok(message.first().copied().unwrap_or(id))
 }
@@ -130,10 +175,10 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
         return Ok(Vec::new());
     };
     let (doing, stream, id) = ("find the projections of the event", event.stream_id, event.event_id);
-    let find = statement(sql!("service/messages/projections.sql")).bind(stream).bind(id);
+    let find = statement(PROJECTIONS).bind(stream).bind(id);
     let mut ids: BTreeSet<Uuid> = tx.ids(doing, find).await?;
     if tx.capabilities().dead_letters() {
-        let find = statement(sql!("service/messages/projection_dead_letters.sql")).bind(stream).bind(id);
+        let find = statement(PROJECTION_DEAD_LETTERS).bind(stream).bind(id);
         ids.extend(tx.ids::<Vec<_>>(doing, find).await?);
     }
     Ok(ids.into_iter().collect())
@@ -148,8 +193,7 @@ async fn cursors(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     let work = trace.work.iter().filter_map(|row| row.perspective_name.clone());
     let dead = trace.dead.iter().filter_map(|row| row.letter.perspective_name.clone());
     let named: Vec<String> = work.chain(dead).collect();
-    let find =
-        statement(sql!("service/messages/cursors.sql")).bind(stream).bind((!is_event).then_some(named));
+    let find = statement(CURSORS).bind(stream).bind((!is_event).then_some(named));
     trace.cursors = tx.rows("find the projections' cursors", find).await?;
     Ok(())
 }
@@ -159,7 +203,7 @@ async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     let guarded = guarded.or_else(|| trace.dead.iter().find_map(|row| row.at_most_once.as_deref()));
     let id = trace.runs.first().map(|run| run.schedule_id).or_else(|| parse_uuid(guarded?).ok());
     let Some(id) = id.filter(|_| tx.capabilities().table("wh_schedules")) else { return Ok(()) };
-    let find = statement(sql!("service/messages/schedule.sql")).bind(id);
+    let find = statement(SCHEDULE).bind(id);
     trace.schedule = tx.optional("find the schedule", find).await?;
     Ok(())
 }
@@ -169,7 +213,7 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, limit: i64) -> R
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());
     }
-    let find = statement(sql!("service/operations/messages_of.sql")).bind(operation).bind(limit);
+    let find = statement(MESSAGES_OF).bind(operation).bind(limit);
     tx.ids("find the messages of the operation", find).await
 }
 

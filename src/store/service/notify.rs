@@ -5,17 +5,38 @@
 
 use std::collections::BTreeSet;
 
-use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::instances;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::read;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{read, read_ids};
 use crate::store::postgres::session::Limits;
 use crate::store::postgres::statement::statement;
+
+queries! {
+    // Notifies the owner of each stream when the transaction commits, and returns the owners.
+    // $1 payload  $2 streams
+    OWNERS = ["
+        SELECT a.assigned_instance_id, pg_notify('wh_work_i_' || a.assigned_instance_id, $1)
+        FROM wh_active_streams AS a
+        WHERE a.stream_id = ANY ($2::uuid[]) AND a.assigned_instance_id IS NOT NULL"];
+
+    // Returns a row if the service assigns work by its partition map.
+    BY_MAP = ["
+        SELECT true FROM wh_settings AS s WHERE s.setting_key = 'partition_ownership_mode' AND s.setting_value = 'map'"],
+        needs: ["wh_settings"];
+
+    // Sends all queued notifications, whoever queued them. One call is enough, because others send those queued later.
+    QUEUED = ["SELECT ring_doorbells(10000)"], needs: ["function ring_doorbells"];
+
+    // Notifies these instances when the transaction commits.
+    // $1 payload  $2 instances
+    INSTANCES = ["
+        SELECT pg_notify('wh_work_i_' || instance_id, $1) FROM unnest($2::uuid[]) AS instance (instance_id)"];
+}
 
 /// Wakes instances that look for due dead letters.
 pub const DEAD_LETTER: &str = "deadletter";
@@ -49,19 +70,19 @@ pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uu
     let owned: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let owned: Vec<Uuid> = owned.into_iter().collect();
     let doing = "notify the owners of the streams";
-    let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    let owners = Inline::new(sql!("service/notify/owners.sql")).name(table.name()).ids(&owned);
-    let any_unowned = Inline::new(sql!("service/notify/any_unowned.sql")).ids(&owned).ids(&live);
+    let owners = statement(OWNERS).bind(table.name()).bind(&owned);
     // With a partition map, a stream only records who claimed it last (facts §1.6).
     let may_have_map = tx.capabilities().table("wh_partition_ownership");
-    let by_map = Inline::new(if may_have_map { sql!("service/notify/by_map.sql") } else { "" });
-    let [_, any_unowned, by_map] = tx.batch(doing, [owners, any_unowned, by_map]).await?;
+    let by_map = statement(if may_have_map { BY_MAP } else { NOTHING });
+    let instances = instances::ask(tx).doing(instances::DOING);
+    let [instances, owners, by_map] = tx.batch(doing, [instances, owners, by_map]).await?;
+    let live: Vec<Uuid> = instances::live_among(read(instances::DOING, &instances)?).collect();
     if live.is_empty() {
         return Ok(Notified::Nobody);
     }
-    let any_unowned =
-        !by_map.is_empty() || read::<UnownedRow>(doing, &any_unowned)?.iter().any(|answer| answer.here);
-    if streams.iter().all(Option::is_some) && !any_unowned {
+    let owners: Vec<Uuid> = read_ids(doing, &owners)?;
+    let all_owned = owners.len() == owned.len() && owners.iter().all(|owner| live.contains(owner));
+    if streams.iter().all(Option::is_some) && all_owned && by_map.is_empty() {
         return Ok(Notified::Owners);
     }
     notify(tx, table.name(), &live).await?;
@@ -69,7 +90,7 @@ pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uu
 }
 
 /// Wakes every live instance and returns how many there are.
-pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &str) -> Result<usize> {
+pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &'static str) -> Result<usize> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     notify(tx, payload, &live).await?;
     Ok(live.len())
@@ -80,19 +101,11 @@ pub async fn everyone(tx: &mut AuditedTx<'_>, payload: &str) -> Result<usize> {
 pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limits) {
     if committed.capabilities().function("ring_doorbells") {
         committed.settle_again(limits);
-        let _ = committed
-            .batch("send the queued notifications", [Inline::new(sql!("service/notify/queued.sql"))])
-            .await;
+        let _ = committed.batch("send the queued notifications", [statement(QUEUED)]).await;
     }
 }
 
-async fn notify(tx: &mut AuditedTx<'_>, payload: &str, instances: &[Uuid]) -> Result<()> {
-    let notify =
-        statement(sql!("service/notify/instances.sql")).bind(payload.to_owned()).bind(instances.to_vec());
+async fn notify(tx: &mut AuditedTx<'_>, payload: &'static str, instances: &[Uuid]) -> Result<()> {
+    let notify = statement(INSTANCES).bind(payload).bind(instances.to_vec());
     tx.execute("notify the instances", notify).await.map(drop)
-}
-
-#[derive(FromRow)]
-struct UnownedRow {
-    here: bool,
 }

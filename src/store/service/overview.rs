@@ -4,13 +4,22 @@ use std::collections::BTreeMap;
 
 use sqlx::FromRow;
 
+use super::fragments::{UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE};
 use super::parts::{self, Part};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkState;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    COUNT_OUTBOX = [UNPROCESSED_OUTBOX, COUNTS];
+    COUNT_INBOX = [UNPROCESSED_INBOX, COUNTS];
+    COUNT_PERSPECTIVE = [UNPROCESSED_PERSPECTIVE, COUNTS];
+}
+
+const COUNTS: &str = sql!("service/overview/counts.sql");
 
 /// The unprocessed rows of one work table, in numbers.
 #[derive(Clone, Copy, Debug, Default, FromRow)]
@@ -56,21 +65,16 @@ pub async fn states(tx: &mut ReadTx<'_>, min_attempts: i32) -> Result<States> {
 }
 
 /// The statements of [`states`].
-pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Inline; 3] {
+pub fn ask(tx: &ReadTx<'_>, min_attempts: i32) -> [Statement; 3] {
     let count = |table: WorkTable| {
-        Inline::new(on_unprocessed(table, sql!("service/overview/counts.sql")))
-            .int(min_attempts)
+        let query = match table {
+            WorkTable::Outbox => COUNT_OUTBOX,
+            WorkTable::Inbox => COUNT_INBOX,
+            WorkTable::Perspective => COUNT_PERSPECTIVE,
+        };
+        statement(query)
+            .bind(min_attempts)
             .up_to(parts::cut(tx, Part::Outbox).filter(|_| table == WorkTable::Outbox))
     };
     WorkTable::ALL.map(count)
-}
-
-/// Builds a statement on the unprocessed rows of a table.
-pub(super) fn on_unprocessed(table: WorkTable, sql: &str) -> String {
-    let rows = match table {
-        WorkTable::Outbox => sql!("service/overview/rows_outbox.sql"),
-        WorkTable::Inbox => sql!("service/overview/rows_inbox.sql"),
-        WorkTable::Perspective => sql!("service/overview/rows_perspective.sql"),
-    };
-    [rows, sql].concat()
 }

@@ -6,8 +6,17 @@ use uuid::Uuid;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    LATEST = [sql!("service/parks/latest.sql")];
+
+    // Returns a row if any of our operations involved one of these messages.
+    // $1 message ids
+    CHANGED = ["SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = ANY ($1) LIMIT 1"];
+}
 
 /// A park that, according to our record, was the last change to the row's schedule.
 #[derive(Clone, Debug, FromRow)]
@@ -50,18 +59,18 @@ pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Par
 const DOING: &str = "look up who parked the rows";
 
 /// The query behind [`latest`], for batching.
-pub(super) fn ask_latest(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Inline {
-    ask(tx, sql!("service/parks/latest.sql"), message_ids)
+pub(super) fn ask_latest(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
+    ask(tx, LATEST, message_ids)
 }
 
 /// A cheap check before [`latest`], for batching. It returns a row if we ever changed one of these messages.
-pub(super) fn ask_changed(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Inline {
-    ask(tx, sql!("service/parks/changed.sql"), message_ids)
+pub(super) fn ask_changed(tx: &ReadTx<'_>, message_ids: &[Uuid]) -> Statement {
+    ask(tx, CHANGED, message_ids)
 }
 
-fn ask(tx: &ReadTx<'_>, sql: &'static str, message_ids: &[Uuid]) -> Inline {
+fn ask(tx: &ReadTx<'_>, sql: Query, message_ids: &[Uuid]) -> Statement {
     if !tx.capabilities().operations_readable {
-        return Inline::new("");
+        return statement(NOTHING);
     }
-    Inline::new(sql).ids(message_ids).name(&tx.capabilities().service)
+    statement(sql).bind(message_ids).bind(tx.service())
 }

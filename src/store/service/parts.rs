@@ -5,14 +5,36 @@
 
 use uuid::Uuid;
 
-use super::filters::{self, FilterContext, on_dead_letters};
+use super::filters::{self, FilterContext};
+use super::fragments::PASSING;
 use super::judged::Admitted;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::order::TimeOrder;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::depth::{Cut, Depth};
-use crate::store::postgres::read::{ReadTx, read_ids};
+use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
+
+queries! {
+    OUTBOX = [sql!("service/parts/outbox.sql")];
+
+    // Finds the stream in which the first scheduled outbox rows end, by idx_outbox_scheduled_for.
+    // $1 rows before it
+    SCHEDULED = ["
+        SELECT w.stream_id
+        FROM outbox_rows AS w
+        WHERE w.scheduled_for > now() AND w.stream_id IS NOT NULL
+        ORDER BY w.stream_id
+        OFFSET $1::int LIMIT 1"];
+
+    // Finds the first dead letter beyond the newest or oldest ones that pass the filter. Only one branch runs.
+    // $18 dead letters before it  $19 the newest
+    DEAD_LETTERS = [PASSING, "
+        (SELECT d.dead_letter_id FROM passing AS d WHERE $19 ORDER BY d.dead_letter_id DESC OFFSET $18::int LIMIT 1)
+        UNION ALL
+        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $19 ORDER BY d.dead_letter_id OFFSET $18::int LIMIT 1)"],
+        needs: ["wh_dead_letters"];
+}
 
 const DOING: &str = "choose a part of a large table";
 /// Rows that are scattered over the table, or whose error texts are read, cost about this many times as much.
@@ -33,9 +55,9 @@ pub enum Part {
 impl Part {
     const fn column(self) -> &'static str {
         match self {
-            Self::Outbox | Self::Failed => "w.message_id",
-            Self::Scheduled => "w.stream_id",
-            Self::DeadLetters => "d.dead_letter_id",
+            Self::Outbox | Self::Failed => "message_id",
+            Self::Scheduled => "stream_id",
+            Self::DeadLetters => "dead_letter_id",
         }
     }
 }
@@ -58,16 +80,14 @@ pub async fn narrow(tx: &mut ReadTx<'_>, part: Part) -> bool {
 pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder) -> bool {
     let Some(bound) = bound(tx, part) else { return false };
     let (few, half, newest) = (bound / COSTLY, bound / 2, end == TimeOrder::Newest);
-    let ask = || match part {
-        Part::Outbox => Inline::new(sql!("service/parts/outbox.sql")).int(bound).flag(newest).nulls(1),
-        Part::Failed => Inline::new(sql!("service/parts/outbox.sql")).int(bound).flag(newest).int(few),
-        Part::Scheduled => Inline::new(sql!("service/parts/scheduled.sql")).int(few),
-        Part::DeadLetters => {
-            Inline::new(on_dead_letters!("service/parts/dead_letters.sql")).nulls(17).int(half).flag(newest)
-        }
+    let ask = match part {
+        Part::Outbox => statement(OUTBOX).bind(bound).bind(newest).bind(None::<i32>),
+        Part::Failed => statement(OUTBOX).bind(bound).bind(newest).bind(few),
+        Part::Scheduled => statement(SCHEDULED).bind(few),
+        Part::DeadLetters => filters::unfiltered(DEAD_LETTERS, tx).up_to(None).bind(half).bind(newest),
     };
-    tx.foresee(vec![ask()]).await;
-    let edge = tx.batch(DOING, [ask()]).await.and_then(|[rows]| read_ids::<Vec<Uuid>>(DOING, &rows));
+    tx.foresee(vec![ask.clone()]).await;
+    let edge = tx.ids::<Vec<Uuid>>(DOING, ask).await;
     let Some(edge) = edge.unwrap_or_default().pop() else { return false };
     stop_at(tx, part, end, edge);
     let beyond = match part {
@@ -114,7 +134,7 @@ async fn stop_after(
 ) -> Result<Option<String>> {
     tx.bounds.cuts.remove(Part::DeadLetters.column());
     let cheap = DeadLetterFilter { messages: filter.messages.without_searches(), ..filter.clone() };
-    let sql = on_dead_letters!("service/parts/dead_letters.sql");
+    let sql = DEAD_LETTERS;
     let find = filters::dead_letters(sql, &cheap, &Admitted::ANY, FilterContext::by(tx));
     let mut edge: Vec<Uuid> = tx.ids(DOING, find.bind(rows).bind(end == TimeOrder::Newest)).await?;
     let Some(edge) = edge.pop() else { return Ok(None) };
@@ -123,13 +143,12 @@ async fn stop_after(
 }
 
 fn stop_at(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder, edge: Uuid) {
-    let scan = if part == Part::DeadLetters { "FROM wh_dead_letters AS d" } else { "FROM outbox_rows AS w" };
     let operator = match (part, end) {
         (Part::Scheduled, _) => "<=",
         (_, TimeOrder::Oldest) => "<",
         (_, TimeOrder::Newest) => ">",
     };
-    tx.bounds.cuts.insert(part.column(), Cut { scan, column: part.column(), operator, edge });
+    tx.bounds.cuts.insert(part.column(), Cut { column: part.column(), operator, edge });
 }
 
 fn all_but(end: TimeOrder, count: i32, rows: &str) -> String {

@@ -5,7 +5,8 @@ use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
-use super::filters::{self, on_work_rows};
+use super::filters;
+use super::fragments::on_work_rows;
 use super::judged::{self, Admitted};
 use super::parts::{self, Part};
 use super::work_rows;
@@ -17,7 +18,13 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::depth::Cut;
-use crate::store::postgres::read::{Decoded, ReadTx, read_keyed};
+use crate::store::postgres::read::{Decoded, ReadTx};
+
+queries! {
+    LIST = on_work_rows(sql!("service/poison/list.sql"));
+    LIST_BY_TIME = on_work_rows(sql!("service/poison/list_by_time.sql"));
+    HISTOGRAM = on_work_rows(sql!("service/poison/histogram.sql"));
+}
 
 /// An index finds the rows with more attempts than this.
 const INDEXED_ABOVE: i32 = 5;
@@ -63,9 +70,7 @@ pub async fn list(
     limit: i64,
 ) -> Result<Vec<Candidate>> {
     let by_attempts = candidates.order == CandidateOrder::Attempts;
-    let sql =
-        if by_attempts { sql!("service/poison/list.sql") } else { sql!("service/poison/list_by_time.sql") };
-    let sql = on_work_rows(tx, candidates.filter, sql);
+    let sql = if by_attempts { LIST } else { LIST_BY_TIME };
     let doing = "list the poison candidates";
     let Candidates { filter, order, .. } = candidates;
     let end = if order == CandidateOrder::Newest { TimeOrder::Newest } else { TimeOrder::Oldest };
@@ -75,15 +80,6 @@ pub async fn list(
         false if !filter.failed_only => narrow(tx, filter, Part::Outbox, end).await,
         _ => narrow(tx, filter, Part::Failed, end).await,
     };
-    if by_attempts
-        && !candidates.judged
-        && after.is_none()
-        && let Ok(limit) = i32::try_from(limit)
-        && let Some(first) = filters::often_tried_work_rows(sql.clone(), candidates.filter)
-    {
-        let [rows] = tx.batch(doing, [first.up_to(cut).nulls(3).int(limit).int(ERROR_TEXT)]).await?;
-        return read_keyed(doing, "message_id", &rows);
-    }
     let admitted = match candidates.judged {
         true => judged::work_rows(tx, candidates.filter).await?,
         false => Admitted::ANY,
@@ -174,7 +170,7 @@ pub async fn count(
     by: CountBy,
     mut take: impl FnMut(Counted),
 ) -> Result<()> {
-    let sql = on_work_rows(tx, filter, sql!("service/poison/histogram.sql"));
+    let sql = HISTOGRAM;
     let cut = narrow(tx, filter, Part::Failed, TimeOrder::Oldest).await;
     let admitted = judged::work_rows(tx, filter).await?;
     let count = filters::work_rows_up_to(sql, filter, &admitted, tx.now(), cut)

@@ -15,6 +15,14 @@ use crate::store::postgres::names::quoted;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    NEEDED = [sql!("service/privileges/needed.sql")];
+    CONFIGURED = [sql!("service/privileges/configured.sql")];
+
+    // The current role, to name in suggested GRANT statements.
+    ROLE = ["SELECT current_user::text AS role"];
+}
+
 /// A privilege that a verb needs on an existing object.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
 pub struct Privilege {
@@ -215,13 +223,14 @@ pub fn configured_sql<'a>(sagas: &'a [Definition], invariants: &'a [Invariant]) 
 /// The service's tables can't be read in this transaction afterwards.
 pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Result<Vec<Privilege>> {
     let doing = "look at the privileges";
-    tx.control(doing, sql!("service/privileges/qualify_names.sql")).await?;
+    // With an empty search path, the catalog prints every name with its schema (facts §6.36).
+    tx.control(doing, "SET LOCAL search_path = pg_catalog").await?;
     let needs = needs(tx.capabilities().dead_letters());
     let column = |pick: fn(&(&'static str, &'static str, &'static str, &'static str)) -> &'static str| {
         needs.iter().map(pick).collect::<Vec<_>>()
     };
     let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
-    let needed = statement(sql!("service/privileges/needed.sql"))
+    let needed = statement(NEEDED)
         .bind(service.clone())
         .bind(shared)
         .bind(column(|need| need.0))
@@ -230,8 +239,9 @@ pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Re
         .bind(column(|need| need.3));
     let mut privileges: Vec<Privilege> = tx.rows(doing, needed).await?;
     if !configured.is_empty() {
-        let (verbs, sql): (Vec<&str>, Vec<&str>) = configured.iter().copied().unzip();
-        let needed = statement(sql!("service/privileges/configured.sql")).bind(service).bind(verbs).bind(sql);
+        let (verbs, sql): (Vec<String>, Vec<String>) =
+            configured.iter().map(|&(verb, sql)| (verb.to_owned(), sql.to_owned())).unzip();
+        let needed = statement(CONFIGURED).bind(service).bind(verbs).bind(sql);
         privileges.extend(tx.rows::<Privilege>(doing, needed).await?);
     }
     Ok(privileges)
@@ -259,7 +269,7 @@ struct Role {
 
 /// The role that the session acts as.
 pub async fn role(tx: &mut ReadTx<'_>) -> Result<String> {
-    let ask = statement(sql!("service/privileges/role.sql"));
+    let ask = statement(ROLE);
     Ok(tx.row::<Role>("ask who is connected", ask).await?.role)
 }
 

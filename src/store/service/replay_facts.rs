@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
 use super::instances;
-use super::replay_owners::{ReplayCandidates, with_records};
+use super::replay_owners::ReplayCandidates;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::message;
 use crate::domain::replay::facts::{BeforeImage, Body, Details, Event, Habits};
@@ -21,6 +21,37 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx};
 use crate::store::postgres::statement::statement;
+
+queries! {
+    pub(in crate::store) FORMER_DEATHS = [sql!("service/replay/former_deaths.sql")],
+        needs: ["wh_dead_letters"];
+    DETAILS = [sql!("service/replay/details.sql")], needs: ["wh_dead_letters", "wh_message_deduplication"];
+
+    // Finds the events whose body is a complete message. A body without its envelope cannot be received (facts §3.6).
+    // $1 events
+    EVENT_BODY = ["
+        SELECT e.event_id AS id FROM events AS e WHERE e.event_id = ANY ($1) AND jsonb_typeof(e.event_data -> 'h') = 'array'"];
+
+    OUTBOX_NEIGHBOURS = [sql!("service/replay/outbox_neighbours.sql")], needs: ["wh_dead_letters"];
+    LATER_ITEMS = [sql!("service/replay/later_items.sql")], needs: ["wh_dead_letters"];
+    HABITS = [sql!("service/replay/habits.sql")];
+
+    // Which of these types are events, because projections follow them.
+    // $1 message types
+    PROJECTED = ["
+        SELECT DISTINCT a.message_type::text AS message_type, true AS is_event
+        FROM wh_message_associations AS a
+        WHERE a.message_type = ANY ($1) AND a.association_type = 'perspective'"],
+        needs: ["wh_message_associations"];
+
+    // Reads error texts, to check whether a message that died more than once died the same way.
+    // $1 dead letters  $2 length of the error text
+    ERROR_TEXTS = ["
+        SELECT d.dead_letter_id AS id, left(d.error_text, $2) AS text
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1)"],
+        needs: ["wh_dead_letters"];
+}
 
 /// How many recent rows per table are sampled to learn what is usual for a message type.
 const SAMPLE: i64 = 5_000;
@@ -58,7 +89,7 @@ pub async fn details(
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, Details>, BTreeMap<Uuid, String>)> {
     let image = |id: &Uuid| found.images.get(id).copied();
-    let ask = statement(with_records!(tx, "service/replay/details.sql"))
+    let ask = statement(DETAILS)
         .bind(ids.to_vec())
         .bind(ids.iter().map(|id| image(id).map(|(operation, _)| operation)).collect::<Vec<_>>())
         .bind(ids.iter().map(|id| image(id).map(|(_, ordinal)| ordinal)).collect::<Vec<_>>())
@@ -140,8 +171,7 @@ async fn bodies(
     if lacking.is_empty() {
         return Ok(());
     }
-    let ask =
-        statement(sql!("service/replay/event_body.sql")).bind(lacking.keys().copied().collect::<Vec<_>>());
+    let ask = statement(EVENT_BODY).bind(lacking.keys().copied().collect::<Vec<_>>());
     for event in tx.ids::<Vec<_>>("look for the bodies", ask).await? {
         if let Some(known) = lacking.get(&event).and_then(|id| details.get_mut(id)) {
             known.body = Body::InEventStore;
@@ -219,7 +249,7 @@ pub async fn surroundings(
     if !outbox.is_empty() {
         let streams: BTreeSet<Uuid> = outbox.iter().filter_map(|letter| letter.stream_id).collect();
         let scan = !tx.capabilities().outbox_stream_index();
-        let ask = statement(sql!("service/replay/outbox_neighbours.sql"))
+        let ask = statement(OUTBOX_NEIGHBOURS)
             .bind(ids(&outbox))
             .bind(live.clone())
             .bind(scan)
@@ -251,7 +281,7 @@ pub async fn surroundings(
     if !perspective.is_empty() {
         let perspective = ids(&perspective);
         let events: Vec<Option<Uuid>> = perspective.iter().map(|id| found.events.get(id).copied()).collect();
-        let ask = statement(sql!("service/replay/later_items.sql"))
+        let ask = statement(LATER_ITEMS)
             .bind(perspective)
             .bind(events)
             .bind(live)
@@ -275,13 +305,10 @@ pub async fn habits(tx: &mut ReadTx<'_>, types: &BTreeSet<String>) -> Result<BTr
     if types.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let ask = statement(sql!("service/replay/habits.sql"))
-        .bind(types.iter().cloned().collect::<Vec<_>>())
-        .bind(SAMPLE);
+    let ask = statement(HABITS).bind(types.iter().cloned().collect::<Vec<_>>()).bind(SAMPLE);
     let mut rows: Vec<HabitsRow> = tx.rows("learn what rows of the type carry", ask).await?;
     if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
-        let ask =
-            statement(sql!("service/replay/projected.sql")).bind(types.iter().cloned().collect::<Vec<_>>());
+        let ask = statement(PROJECTED).bind(types.iter().cloned().collect::<Vec<_>>());
         rows.extend(tx.rows::<HabitsRow>("learn which types are events", ask).await?);
     }
     Ok(rows.into_iter().map(|row| (row.message_type, Habits { is_event: row.is_event })).collect())
@@ -308,10 +335,7 @@ pub async fn deaths(
         of_message.entry(candidate.letter.source_id).or_default().push(&candidate.letter);
     }
     let messages: Vec<Uuid> = of_message.keys().copied().collect();
-    let ask = statement(sql!("service/replay/former_deaths.sql"))
-        .bind(messages)
-        .bind(tx.capabilities().service.clone())
-        .bind(ERROR_TEXT);
+    let ask = statement(FORMER_DEATHS).bind(messages).bind(tx.service()).bind(ERROR_TEXT);
     let mut former: BTreeMap<Uuid, Vec<Death>> = BTreeMap::new();
     let recorded = match tx.capabilities().operator_schema {
         true => tx.rows::<Death>("look for former deaths", ask).await?,
@@ -359,7 +383,7 @@ struct ErrorText {
 
 /// Reads the start of each dead letter's error text, omitting those without one.
 pub async fn error_texts(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<BTreeMap<Uuid, String>> {
-    let ask = statement(sql!("service/replay/error_texts.sql")).bind(ids).bind(ERROR_TEXT);
+    let ask = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
     let found: Vec<ErrorText> = tx.rows("read the errors", ask).await?;
     Ok(found.into_iter().filter_map(|row| Some((row.id, row.text?))).collect())
 }
@@ -373,7 +397,7 @@ async fn errors(
     if ids.is_empty() {
         return Ok(errors);
     }
-    let ask = statement(sql!("service/replay/error_texts.sql")).bind(ids).bind(ERROR_TEXT);
+    let ask = statement(ERROR_TEXTS).bind(ids).bind(ERROR_TEXT);
     tx.each("compare the errors", ask, |row: ErrorText| {
         errors.insert(row.id, row.text.as_deref().map(signature));
     })

@@ -13,19 +13,44 @@ use crate::domain::replay::ownership::Evidence;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{ReadTx, read, read_ids};
+use crate::store::postgres::statement::{Statement, statement};
 
-/// Builds a statement that reads our record if it exists. A preview may run before `migrate run`.
-macro_rules! with_records {
-    ($tx:expr, $file:literal) => {
-        match $tx.capabilities().operator_schema {
-            true => concat!(sql!("service/replay/records.sql"), sql!($file)),
-            false => concat!(sql!("service/replay/records_missing.sql"), sql!($file)),
-        }
-    };
+queries! {
+    EVIDENCE = [sql!("service/replay/evidence.sql")], needs: ["wh_dead_letters", "wh_message_deduplication"];
+
+    // Finds which of these instances were evicted from this service.
+    // $1 instances
+    EVICTED = ["
+        SELECT e.instance_id AS id FROM wh_instance_evictions AS e WHERE e.instance_id = ANY ($1)"],
+        needs: ["wh_instance_evictions"];
+
+    ASSOCIATED = [sql!("service/replay/associated.sql")],
+        needs: ["wh_message_associations", "wh_service_config", "wh_dead_letters"];
+    ELSEWHERE = [sql!("service/replay/elsewhere.sql")];
+
+    // Points the search_path at one schema for the following statements, and returns the previous path.
+    // $1 schema
+    LOOK_INTO = ["
+        SELECT
+            current_setting('search_path') AS path,
+            set_config('search_path', 'pg_catalog, ' || quote_ident($1), true) AS changed"];
+
+    // Restores the search_path after look_into.sql.
+    // $1 the previous path
+    LOOK_BACK = ["SELECT set_config('search_path', $1, true) AS path"];
+
+    TRACES_ELSEWHERE = [sql!("service/replay/traces_elsewhere.sql")], needs: ["wh_message_deduplication"];
+
+    // Finds unrecovered copies of these dead letters in another schema. Unqualified names refer to that schema.
+    // $1 dead letters
+    COPIES_ELSEWHERE = ["
+        SELECT d.dead_letter_id AS id
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1) AND d.recovered_at IS NULL"],
+        needs: ["wh_dead_letters"];
 }
-pub(in crate::store) use with_records;
 
 /// The requested dead letters and all others of the same messages, with related facts.
 #[derive(Clone, Debug, Default)]
@@ -68,8 +93,12 @@ struct EvidenceRow {
 pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates> {
     let (letters, unreadable) = dead_letters::of_same_messages(tx, ids).await?;
     let mut found = ReplayCandidates { unreadable, ..ReplayCandidates::default() };
-    let mut evidence = evidence_here(tx, &letters, &mut found).await?;
-    evidence_elsewhere(tx, &letters, &found.events, &mut evidence).await?;
+    let mut evidence = BTreeMap::new();
+    if !letters.is_empty() {
+        let others;
+        (evidence, others) = evidence_here(tx, &letters, &mut found).await?;
+        evidence_elsewhere(tx, &others, &letters, &found.events, &mut evidence).await?;
+    }
     let service = tx.capabilities().service.clone();
     let has_trigger = tx.capabilities().recovery().follows_message;
     // One id can die in the outbox and in the inbox, and those deaths have nothing to do with each other (facts §6.24).
@@ -100,20 +129,27 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     Ok(found)
 }
 
-/// Gathers evidence of ownership from this service's schema.
+/// Gathers evidence of ownership from this service's schema, and lists the schemas that may have more.
 async fn evidence_here(
     tx: &mut ReadTx<'_>,
     letters: &[DeadLetter],
     found: &mut ReplayCandidates,
-) -> Result<BTreeMap<Uuid, Evidence>> {
+) -> Result<(BTreeMap<Uuid, Evidence>, Vec<OtherSchema>)> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
-    let mut evidence: BTreeMap<Uuid, Evidence> = BTreeMap::new();
-    if ids.is_empty() {
-        return Ok(evidence);
-    }
+    let movers: BTreeSet<Uuid> = letters.iter().filter_map(|letter| letter.dead_lettered_by).collect();
+    let has = |table| tx.capabilities().table(table);
+    let evicts = has("wh_instance_evictions");
+    let registers = has("wh_message_associations") && has("wh_service_config");
+    let questions = [
+        statement(EVIDENCE).bind(&ids),
+        statement(if evicts { EVICTED } else { NOTHING }).bind(Vec::from_iter(movers)),
+        statement(if registers { ASSOCIATED } else { NOTHING }).bind(&ids),
+        other_schemas(tx).doing(FIND_OTHERS),
+    ];
     let doing = "learn whose the dead letters are";
-    let ask = statement(with_records!(tx, "service/replay/evidence.sql")).bind(ids.clone());
-    for row in tx.rows::<EvidenceRow>(doing, ask).await? {
+    let [rows, evicted, associated, others] = tx.batch(doing, questions).await?;
+    let mut evidence: BTreeMap<Uuid, Evidence> = BTreeMap::new();
+    for row in read::<EvidenceRow>(doing, &rows)? {
         if let (Some(operation), Some(ordinal)) = (row.operation_id, row.ordinal) {
             found.images.insert(row.dead_letter_id, (operation, ordinal));
         }
@@ -130,21 +166,29 @@ async fn evidence_here(
         }
         evidence.insert(row.dead_letter_id, known);
     }
-    if tx.capabilities().table("wh_instance_evictions") {
-        let movers: Vec<Uuid> = letters.iter().filter_map(|letter| letter.dead_lettered_by).collect();
-        let ask = statement(sql!("service/replay/evicted.sql")).bind(movers);
-        let evicted: BTreeSet<Uuid> = tx.ids(doing, ask).await?;
-        for letter in letters.iter().filter(|l| l.dead_lettered_by.is_some_and(|by| evicted.contains(&by))) {
-            evidence.entry(letter.dead_letter_id).or_default().mover_here = true;
-        }
+    let evicted: BTreeSet<Uuid> = read_ids(doing, &evicted)?;
+    for letter in letters.iter().filter(|l| l.dead_lettered_by.is_some_and(|by| evicted.contains(&by))) {
+        evidence.entry(letter.dead_letter_id).or_default().mover_here = true;
     }
-    if tx.capabilities().table("wh_message_associations") && tx.capabilities().table("wh_service_config") {
-        let ask = statement(sql!("service/replay/associated.sql")).bind(ids);
-        for letter in tx.ids::<Vec<_>>(doing, ask).await? {
-            evidence.entry(letter).or_default().traces_here.push("its type is registered for this service");
-        }
+    for letter in read_ids::<Vec<_>>(doing, &associated)? {
+        evidence.entry(letter).or_default().traces_here.push("its type is registered for this service");
     }
-    Ok(evidence)
+    Ok((evidence, read(FIND_OTHERS, &others)?))
+}
+
+const FIND_OTHERS: &str = "look for other services";
+
+/// Asks for the other services, and for `public` if a migration may have left dead letters there.
+fn other_schemas(tx: &ReadTx<'_>) -> Statement {
+    let capabilities = tx.capabilities();
+    let own = &capabilities.service;
+    let others: Vec<String> =
+        capabilities.services.iter().filter(|service| *service != own).cloned().collect();
+    let public_may_have_copies = !capabilities.dead_letters_in_public && own != "public";
+    if others.is_empty() && !public_may_have_copies {
+        return statement(NOTHING);
+    }
+    statement(ELSEWHERE).bind(others).bind(public_may_have_copies)
 }
 
 #[derive(FromRow)]
@@ -170,27 +214,19 @@ struct Traces {
 /// Gathers evidence from other services, and from dead letters that a migration left in public.
 async fn evidence_elsewhere(
     tx: &mut ReadTx<'_>,
+    schemas: &[OtherSchema],
     letters: &[DeadLetter],
     events: &BTreeMap<Uuid, Uuid>,
     evidence: &mut BTreeMap<Uuid, Evidence>,
 ) -> Result<()> {
-    let capabilities = tx.capabilities();
-    let own = capabilities.service.clone();
-    let others: Vec<String> =
-        capabilities.services.iter().filter(|service| **service != own).cloned().collect();
-    let public_may_have_copies = !capabilities.dead_letters_in_public && own != "public";
-    if letters.is_empty() || (others.is_empty() && !public_may_have_copies) {
-        return Ok(());
-    }
-    let ask = statement(sql!("service/replay/elsewhere.sql")).bind(others).bind(public_may_have_copies);
-    for schema in tx.rows::<OtherSchema>("look for other services", ask).await? {
+    for schema in schemas {
         if !(schema.dead_letters || schema.service && schema.traces) {
             continue;
         }
-        let look = statement(sql!("service/replay/look_into.sql")).bind(schema.schema.clone());
+        let look = statement(LOOK_INTO).bind(schema.schema.clone());
         let before: Path = tx.row("look into another service", look).await?;
-        look_into(tx, &schema, letters, events, evidence).await?;
-        let look = statement(sql!("service/replay/look_back.sql")).bind(before.path);
+        look_into(tx, schema, letters, events, evidence).await?;
+        let look = statement(LOOK_BACK).bind(before.path);
         let _: Path = tx.row("look back", look).await?;
     }
     Ok(())
@@ -213,7 +249,7 @@ async fn look_into(
             "wh_perspective_events" => events.get(&letter.dead_letter_id).copied(),
             _ => Some(letter.source_id),
         };
-        let ask = statement(sql!("service/replay/traces_elsewhere.sql"))
+        let ask = statement(TRACES_ELSEWHERE)
             .bind(ids.clone())
             .bind(letters.iter().map(|letter| letter.dead_lettered_by).collect::<Vec<_>>())
             .bind(letters.iter().map(inbox).collect::<Vec<_>>())
@@ -229,7 +265,7 @@ async fn look_into(
         }
     }
     if schema.dead_letters {
-        let ask = statement(sql!("service/replay/copies_elsewhere.sql")).bind(ids);
+        let ask = statement(COPIES_ELSEWHERE).bind(ids);
         for letter in tx.ids::<Vec<_>>(doing, ask).await? {
             evidence.entry(letter).or_default().copies.push(schema.schema.clone());
         }

@@ -13,25 +13,49 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 
+queries! {
+    // The messages for evidence.sql: dead letters.
+    // $1 their ids
+    OF_DEAD_LETTERS = ["
+        WITH message AS (
+            SELECT d.*
+            FROM unnest($1::uuid[]) AS asked (id)
+            CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
+        )", EVIDENCE],
+        needs: ["wh_dead_letters"];
+
+    // The messages for evidence.sql: dead letters that are about to be imported.
+    // $1 lines
+    OF_EXPORTED = ["
+        WITH message AS (
+            SELECT d.* FROM unnest($1::text[]) AS l (line) CROSS JOIN LATERAL json_populate_record(NULL::wh_dead_letters, l.line::json) AS d
+        )", EVIDENCE],
+        needs: ["wh_dead_letters"];
+
+    OF_WORK_ROWS = [sql!("service/rerun/of_work_rows.sql"), EVIDENCE];
+
+    // When these streams were purged. A marker for one projection is no purge of the stream (facts §1.17).
+    // $1 streams
+    PURGED = ["
+        SELECT p.stream_id, p.purged_at FROM purge_markers AS p WHERE p.stream_id = ANY ($1) AND p.perspective_name = '*'"];
+}
+
 /// The evidence for each message, by the id of its dead letter or work row.
 pub type EvidenceById = BTreeMap<Uuid, Evidence>;
 
-macro_rules! evidence {
-    ($messages:literal) => {
-        statement(concat!(sql!($messages), sql!("service/rerun/evidence.sql")))
-    };
-}
+/// Follows a query that selects the messages.
+const EVIDENCE: &str = sql!("service/rerun/evidence.sql");
 
 pub async fn of_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<EvidenceById> {
     if ids.is_empty() {
         return Ok(EvidenceById::new());
     }
-    read(tx, evidence!("service/rerun/of_dead_letters.sql").bind(ids)).await
+    read(tx, statement(OF_DEAD_LETTERS).bind(ids)).await
 }
 
 /// `lines` are dead letters as JSON that fits the table.
 pub async fn of_exported(tx: &mut ReadTx<'_>, lines: Vec<String>) -> Result<EvidenceById> {
-    read(tx, evidence!("service/rerun/of_exported.sql").bind(lines)).await
+    read(tx, statement(OF_EXPORTED).bind(lines)).await
 }
 
 pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Result<EvidenceById> {
@@ -39,7 +63,7 @@ pub async fn of_work_rows(tx: &mut ReadTx<'_>, rows: &[(WorkTable, Uuid)]) -> Re
         return Ok(EvidenceById::new());
     }
     let (tables, ids): (Vec<&str>, Vec<Uuid>) = rows.iter().map(|(table, id)| (table.wh_name(), *id)).unzip();
-    read(tx, evidence!("service/rerun/of_work_rows.sql").bind(tables).bind(ids)).await
+    read(tx, statement(OF_WORK_ROWS).bind(tables).bind(ids)).await
 }
 
 /// When each of these streams was purged. Streams that were not are left out.
@@ -47,7 +71,7 @@ pub async fn purged(tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<BTreeMap<
     if !tx.can_check(PURGE_MARKERS) {
         return Ok(BTreeMap::new());
     }
-    let ask = statement(sql!("service/rerun/purged.sql")).bind(streams);
+    let ask = statement(PURGED).bind(streams);
     Ok(tx.rows::<(Uuid, Instant)>("look for purged streams", ask).await?.into_iter().collect())
 }
 

@@ -15,8 +15,42 @@ use crate::domain::saga::steps::Step;
 use crate::domain::saga::{Definition, Row, Saga};
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
+use crate::store::postgres::ahead::LEAVE_SAVEPOINT;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::Statement;
+
+queries! {
+    // Finds the type of saga_id without reading any rows. The configured query replaces the placeholder subquery.
+    ID_TYPE = ["
+        SELECT pg_typeof((SELECT q.saga_id FROM (SELECT NULL AS saga_id) AS q LIMIT 0))::text AS name"];
+
+    // Selects the rows whose UUID saga_id is in the JSON array $1. The configured query replaces the placeholder subquery.
+    AMONG_UUIDS = ["
+        SELECT q.*
+          FROM (SELECT NULL::uuid AS saga_id) AS q
+         WHERE q.saga_id = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb))::uuid[])"];
+
+    // Selects the rows whose integer saga_id is in the JSON array $1. The configured query replaces the placeholder
+    // subquery.
+    AMONG_NUMBERS = ["
+        SELECT q.*
+          FROM (SELECT NULL::bigint AS saga_id) AS q
+         WHERE q.saga_id = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb))::bigint[])"];
+
+    // Selects the rows whose text saga_id is in the JSON array $1. The configured query replaces the placeholder subquery.
+    AMONG_TEXTS = ["
+        SELECT q.*
+          FROM (SELECT NULL::text AS saga_id) AS q
+         WHERE q.saga_id = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb)))"];
+
+    // Selects the rows whose saga_id, of any type, is in the JSON array $1. The configured query replaces the placeholder
+    // subquery.
+    AMONG_OTHERS = ["
+        SELECT q.*
+          FROM (SELECT NULL AS saga_id) AS q
+         WHERE to_jsonb(q) ->> 'saga_id' = ANY (ARRAY(SELECT jsonb_array_elements_text($1::jsonb)))"];
+}
 
 /// Streams every saga of a definition to `take`, in query order. A missing `saga_id` column is a configuration error.
 pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl FnMut(Saga)) -> Result<()> {
@@ -38,13 +72,13 @@ pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl F
 /// Finds sagas by id, in no particular order. It can use an index on the column behind `saga_id`.
 pub async fn find(tx: &mut ReadTx<'_>, definition: &Definition, ids: &[String]) -> Result<Vec<Saga>> {
     let doing = doing(definition);
-    let (file, fits) = among(&id_type(tx, &doing, &definition.query).await?);
+    let (wrapper, fits) = among(&id_type(tx, &doing, &definition.query).await?);
     let ids: Vec<&String> = ids.iter().filter(|id| fits(id)).collect();
     if ids.is_empty() {
         return Ok(Vec::new());
     }
     let query = ConfiguredQuery {
-        sql: &within(file, &definition.query),
+        sql: &within(wrapper, &definition.query),
         arguments: &[&json!(ids).to_string()],
         limit: i64::MAX,
         timeout: definition.timeout,
@@ -78,12 +112,13 @@ async fn apart<T>(
     query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
 ) -> Result<Result<T>> {
     let doing = "look at the sagas";
-    tx.control(doing, sql!("service/sagas/apart.sql")).await?;
+    // The savepoint is always rolled back, so the query can neither change anything nor abort our transaction.
+    tx.control(doing, "SAVEPOINT within; SET LOCAL transaction_read_only = on").await?;
     let found = query(tx).await;
     match found {
         Err(error) if error.status() == ExitStatus::Unavailable => Err(error),
         found => {
-            tx.control(doing, sql!("postgres/session/within_end.sql")).await?;
+            tx.control(doing, LEAVE_SAVEPOINT).await?;
             Ok(found)
         }
     }
@@ -139,19 +174,17 @@ async fn id_type(tx: &mut ReadTx<'_>, doing: &str, query: &str) -> Result<String
     struct Type {
         name: String,
     }
-    let sql = within(sql!("service/sagas/id_type.sql"), query);
+    let sql = within(ID_TYPE, query);
     Ok(tx.row::<Type>(doing, Statement::configured(sql)).await?.name)
 }
 
 /// Returns the SQL that matches ids against a column of this type, and a test for ids that are valid for the type.
-fn among(id_type: &str) -> (&'static str, fn(&str) -> bool) {
+fn among(id_type: &str) -> (Query, fn(&str) -> bool) {
     match id_type {
-        "uuid" => (sql!("service/sagas/among_uuids.sql"), |id| parse_uuid(id).is_ok()),
-        "smallint" | "integer" | "bigint" => {
-            (sql!("service/sagas/among_numbers.sql"), |id| id.parse::<i64>().is_ok())
-        }
-        "text" | "character varying" => (sql!("service/sagas/among_texts.sql"), |_| true),
-        _ => (sql!("service/sagas/among_others.sql"), |_| true),
+        "uuid" => (AMONG_UUIDS, |id| parse_uuid(id).is_ok()),
+        "smallint" | "integer" | "bigint" => (AMONG_NUMBERS, |id| id.parse::<i64>().is_ok()),
+        "text" | "character varying" => (AMONG_TEXTS, |_| true),
+        _ => (AMONG_OTHERS, |_| true),
     }
 }
 

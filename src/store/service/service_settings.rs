@@ -8,6 +8,13 @@ use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    // Reads one of the service's settings.
+    // $1 key
+    VALUE = ["SELECT s.setting_value AS value FROM wh_settings AS s WHERE s.setting_key = $1"],
+        needs: ["wh_settings"];
+}
+
 const DAY: u64 = 86_400;
 const INBOX_RETENTION: &str = "stuck_inbox_retention_days";
 /// The service's default (facts §6.11).
@@ -25,7 +32,7 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     if !tx.capabilities().table("wh_settings") {
         return Ok(days(STUCK_INBOX_RETENTION_DAYS));
     }
-    let find = statement(sql!("service/settings/value.sql")).bind(INBOX_RETENTION);
+    let find = statement(VALUE).bind(INBOX_RETENTION);
     let setting: Option<Setting> = tx.optional("read the service's settings", find).await?;
     let Some(Setting { value }) = setting else { return Ok(days(STUCK_INBOX_RETENTION_DAYS)) };
     value.trim().parse().map(days).map_err(|_| {

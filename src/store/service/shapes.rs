@@ -1,35 +1,57 @@
-//! The prelude of every statement: relations that present any schema of the service in the shape of the newest.
+//! Relations that present any schema of the service in the shape of the newest.
 //!
 //! A statement names a shape like a table, with an alias, and [`fit`] puts its definition there just before the
 //! statement is sent. It becomes a subquery and not a CTE, because PostgreSQL reads all of a CTE if a row-level security
 //! policy of its table calls a volatile function.
 
 use super::capabilities::Capabilities;
+use crate::store::postgres::depth::Cut;
 use crate::store::postgres::names::quoted;
 
 /// The definition of a shape on this schema, or `None` if `name` is no shape.
-fn shape(name: &str, statement: &str, schema: &Capabilities) -> Option<String> {
+fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -> Option<String> {
     let table = |table| completed(table, statement, schema);
-    let query = |file| format!("({})", fit(&one_line(file), schema));
+    let query = |file| format!("({})", fit(&one_line(file), schema, None));
+    let part = |name| match cut {
+        Some(Cut { column, operator, edge }) => {
+            let rows = completed(name, &format!("{statement} {column}"), schema);
+            format!("(SELECT * FROM {rows} AS t WHERE t.{column} {operator} '{edge}'::uuid)")
+        }
+        None => table(name),
+    };
     Some(match name {
         "outbox_rows" => table("wh_outbox"),
+        "outbox_part" => part("wh_outbox"),
+        "dead_letters_part" => part("wh_dead_letters"),
         "perspective_rows" => table("wh_perspective_events"),
         "inbox_rows" if schema.split_inbox() => query(sql!("service/shapes/inbox_parted.sql")),
         "inbox_states" if schema.split_inbox() => table("wh_inbox_state"),
-        "inbox_rows" | "inbox_states" => table("wh_inbox"),
-        "stateful_inbox" => query(sql!("service/shapes/stateful_inbox.sql")),
-        "stateless_inbox" => query(sql!("service/shapes/stateless_inbox.sql")),
+        "stateful_inbox" if schema.split_inbox() => query(sql!("service/shapes/stateful_inbox.sql")),
+        "stateless_inbox" if schema.split_inbox() => query(sql!("service/shapes/stateless_inbox.sql")),
+        "inbox_rows" | "inbox_states" | "stateful_inbox" => table("wh_inbox"),
+        "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
         "work" => query(sql!("service/shapes/work.sql")),
         "events" if schema.event_bodies() => query(sql!("service/shapes/events_apart.sql")),
         "events" | "event_rows" => table("wh_event_store"),
         "any_dead_letters" if schema.dead_letters() => table("wh_dead_letters"),
         "any_dead_letters" => query(sql!("service/shapes/no_dead_letters.sql")),
+        "recorded_items" if schema.operator_schema => "whizbang_operator.items".to_owned(),
+        "recorded_items" => query(NO_ITEMS),
+        "recorded_operations" if schema.operator_schema => "whizbang_operator.operations".to_owned(),
+        "recorded_operations" => query(NO_OPERATIONS),
         _ => {
             let (_, table, columns) = OPTIONAL.iter().find(|(shape, ..)| *shape == name)?;
             if schema.reads(table) { (*table).to_owned() } else { format!("(SELECT {columns} WHERE false)") }
         }
     })
 }
+
+const NO_ITEMS: &str = "
+    SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id, NULL::text AS result,
+           NULL::uuid AS stream_id, NULL::jsonb AS before, NULL::jsonb AS after
+    WHERE false";
+const NO_OPERATIONS: &str =
+    "SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service WHERE false";
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape, its table, and the
 /// columns that statements read.
@@ -82,12 +104,12 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
 }
 
 /// Replaces the shapes that a statement names after `FROM` or `JOIN` by their definitions.
-pub fn fit(statement: &str, schema: &Capabilities) -> String {
+pub(in crate::store) fn fit(statement: &str, schema: &Capabilities, cut: Option<Cut>) -> String {
     let mut fitted = String::with_capacity(statement.len());
     let mut names_relation = false;
     for piece in statement.split_inclusive([' ', '\n']) {
         let word = piece.trim_end();
-        match names_relation.then(|| shape(word, statement, schema)).flatten() {
+        match names_relation.then(|| shape(word, statement, schema, cut)).flatten() {
             Some(definition) => fitted.extend([&definition, &piece[word.len()..]]),
             None => fitted.push_str(piece),
         }
@@ -130,17 +152,20 @@ mod tests {
     fn a_shape_is_the_table_unless_it_lacks_a_column_that_is_read() {
         let (old, new) = (outbox_with(&["status", "error"]), outbox_with(&["status", "coalesce_group"]));
         let grouped = "SELECT w.status, w.coalesce_group FROM outbox_rows AS w";
-        assert_eq!(fit(grouped, &new), "SELECT w.status, w.coalesce_group FROM wh_outbox AS w");
+        assert_eq!(fit(grouped, &new, None), "SELECT w.status, w.coalesce_group FROM wh_outbox AS w");
         assert_eq!(
-            fit(grouped, &old),
+            fit(grouped, &old, None),
             r#"SELECT w.status, w.coalesce_group FROM (SELECT "status", NULL::text AS coalesce_group FROM wh_outbox) AS w"#
         );
-        assert_eq!(fit("SELECT w.status FROM outbox_rows AS w", &old), "SELECT w.status FROM wh_outbox AS w");
+        assert_eq!(
+            fit("SELECT w.status FROM outbox_rows AS w", &old, None),
+            "SELECT w.status FROM wh_outbox AS w"
+        );
     }
 
     #[test]
     fn only_relations_are_replaced() {
         let statement = "SELECT count(*) AS events, work FROM outbox_rows_2 AS w JOIN\nworkers AS x ON work ";
-        assert_eq!(fit(statement, &outbox_with(&[])), statement);
+        assert_eq!(fit(statement, &outbox_with(&[]), None), statement);
     }
 }

@@ -29,8 +29,34 @@ use crate::domain::diagnosis::{Circumstances, Counts, InstanceFacts, Lane, LaneF
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::{NOTHING, Query};
 use crate::store::postgres::read::{Decoded, ReadTx, columns, read, read_ids};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    KNOWN = [sql!("service/streams/known.sql")];
+    OUTBOX_LANE = [sql!("service/streams/outbox_lane.sql")];
+    OUTBOX_SCHEDULED = [sql!("service/streams/outbox_scheduled.sql")];
+    INBOX_LANE = [sql!("service/streams/inbox_lane.sql")];
+    INBOX_SCHEDULED = [sql!("service/streams/inbox_scheduled.sql")];
+    PERSPECTIVE_LANES = [sql!("service/streams/perspective_lanes.sql")];
+
+    // Lists the instances, alive or not, that hold an unexpired stream lease.
+    STREAM_HOLDERS = ["
+        SELECT i.instance_id
+        FROM wh_service_instances AS i
+        WHERE EXISTS (SELECT FROM wh_active_streams AS a WHERE a.assigned_instance_id = i.instance_id AND a.lease_expiry > now())"];
+
+    // Finds the earliest few waiting inbox rows with interactive priority and no stream. No instance claims them, and while
+    // one exists no non-interactive row is claimed either (facts §4). Rows being processed are excluded.
+    STARVING_INBOX = ["
+        SELECT s.message_id AS id
+        FROM inbox_states AS s
+        WHERE s.stream_id IS NULL AND s.priority <= 99 AND s.processed_at IS NULL AND (s.instance_id IS NULL OR s.lease_expiry < now())
+        ORDER BY s.received_at, s.message_id
+        LIMIT 3"],
+        needs: ["wh_inbox_state"];
+}
 
 /// How many rows of each kind (blocking, earliest) are fetched in full.
 const EACH: i32 = 20;
@@ -141,22 +167,22 @@ fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
 const LOOKING: &str = "look at the stream";
 
 /// The first batch of queries: the stream's summary, and each table's lanes as far as indexes find them.
-fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Inline; 4] {
+fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
     let capabilities = tx.capabilities();
-    let known = sql!("service/streams/known.sql");
+    let known = KNOWN;
     let grouped = capabilities.grouped_rows_block();
     let outbox = if capabilities.outbox_stream_index() {
-        by_stream(sql!("service/streams/outbox_lane.sql"), stream).flag(false).flag(grouped)
+        by_stream(OUTBOX_LANE, stream).bind(false).bind(grouped)
     } else {
-        by_stream(sql!("service/streams/outbox_scheduled.sql"), stream).flag(grouped)
+        by_stream(OUTBOX_SCHEDULED, stream).bind(grouped)
     };
     let inbox = match capabilities.split_inbox() {
-        true => sql!("service/streams/inbox_lane.sql"),
-        false => sql!("service/streams/inbox_scheduled.sql"),
+        true => INBOX_LANE,
+        false => INBOX_SCHEDULED,
     };
-    let perspective = sql!("service/streams/perspective_lanes.sql");
+    let perspective = PERSPECTIVE_LANES;
     let [known, inbox, perspective] =
-        [known, inbox, perspective].map(|sql| by_stream(sql, stream).flag(false));
+        [known, inbox, perspective].map(|sql| by_stream(sql, stream).bind(false));
     [known, outbox, inbox, perspective]
 }
 
@@ -204,7 +230,7 @@ pub async fn circumstances_and_health(tx: &mut ReadTx<'_>) -> Result<Circumstanc
 }
 
 /// The queries behind [`circumstances`], for batching.
-pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Inline; 7] {
+pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Statement; 7] {
     let [idle, map] = hindrances::claims(tx);
     [
         instances::ask(tx),
@@ -220,17 +246,17 @@ pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Inline; 7] {
 const HOLDERS: &str = "see who owns streams";
 
 /// Asks which instances own streams. In a split inbox, this affects rows without a stream (facts §4).
-fn holders(tx: &ReadTx<'_>) -> Inline {
+fn holders(tx: &ReadTx<'_>) -> Statement {
     let matters = tx.capabilities().split_inbox();
-    Inline::new(if matters { sql!("service/streams/stream_holders.sql") } else { "" })
+    statement(if matters { STREAM_HOLDERS } else { NOTHING })
 }
 
 const STARVING: &str = "look for what keeps the inbox from being claimed";
 
 /// Asks for inbox rows that keep others from being claimed. This only happens in a split inbox (facts §4).
-fn starving_rows(tx: &ReadTx<'_>) -> Inline {
+fn starving_rows(tx: &ReadTx<'_>) -> Statement {
     let matters = tx.capabilities().split_inbox();
-    Inline::new(if matters { sql!("service/streams/starving_inbox.sql") } else { "" })
+    statement(if matters { STARVING_INBOX } else { NOTHING })
 }
 
 fn around(tx: &ReadTx<'_>, instances: Vec<InstanceFacts>) -> Circumstances {
@@ -274,13 +300,11 @@ async fn examine_stream(
     if !tx.capabilities().outbox_stream_index() {
         scans.push((
             WorkTable::Outbox,
-            by_stream(sql!("service/streams/outbox_lane.sql"), stream)
-                .flag(true)
-                .flag(tx.capabilities().grouped_rows_block()),
+            by_stream(OUTBOX_LANE, stream).bind(true).bind(tx.capabilities().grouped_rows_block()),
         ));
     }
     if !split || look.known.large_inbox && search.asked {
-        scans.push((WorkTable::Inbox, by_stream(sql!("service/streams/inbox_lane.sql"), stream).flag(true)));
+        scans.push((WorkTable::Inbox, by_stream(INBOX_LANE, stream).bind(true)));
     } else if look.known.large_inbox {
         examined.gaps.push("inbox rows without a wh_inbox_state row were not searched, for no index finds them; `--scan-limit` searches".to_owned());
     }
@@ -291,7 +315,7 @@ async fn examine_stream(
     // From here on, a statement may time out and abort the transaction.
     let mut scans = scans.into_iter();
     while let Some((table, scan)) = scans.next() {
-        let scanned = tx.batch(LOOKING, [Inline::limit(search.scan_limit), scan]).await;
+        let scanned = tx.batch(LOOKING, [Statement::limit(search.scan_limit), scan]).await;
         let Some([_, found]) = within_limit(scanned)? else {
             for table in [table].into_iter().chain(scans.map(|(table, _)| table)) {
                 examined.gaps.push(format!(
@@ -312,8 +336,8 @@ async fn examine_stream(
     occurrence::count_later(tx, stream, &mut examined.lanes).await
 }
 
-fn by_stream(sql: &'static str, stream: Uuid) -> Inline {
-    Inline::new(sql).id(stream).int(EACH)
+fn by_stream(sql: Query, stream: Uuid) -> Statement {
+    statement(sql).bind(stream).bind(EACH)
 }
 
 /// Turns a timeout into `None`.

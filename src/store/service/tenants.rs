@@ -5,16 +5,26 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use super::filters::{self, FilterContext, on_dead_letters};
+use super::filters::{self, FilterContext};
+use super::fragments::{PASSING, SCOPED};
 use super::{judged, parts};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::Group;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
-use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::read::ReadTx;
 
-const TENANTS: &str = on_dead_letters!("service/dead_letters/scoped.sql", "service/dead_letters/tenants.sql");
+queries! {
+    // Counts dead letters by tenant, or returns the tenant of each given one. A message without a scope has no tenant.
+    // $18 ids to return individually (null: count all)
+    TENANTS = [PASSING, SCOPED, "
+        SELECT CASE WHEN $18::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, d.scope ->> 't' AS tenant,
+               count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
+        FROM scoped AS d
+        WHERE $18::uuid[] IS NULL OR d.dead_letter_id = ANY ($18)
+        GROUP BY 1, 2"],
+        needs: ["wh_dead_letters"];
+}
 
 #[derive(FromRow)]
 struct Row {
@@ -49,8 +59,7 @@ pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, 
         return Ok(BTreeMap::new());
     }
     let doing = "look for the tenants";
-    let look = Inline::new(TENANTS).nulls(17).ids(letters);
-    let [rows] = tx.batch(doing, [look]).await?;
-    let rows: Vec<Row> = read(doing, &rows)?;
+    let look = filters::unfiltered(TENANTS, tx).up_to(None).bind(letters);
+    let rows: Vec<Row> = tx.rows(doing, look).await?;
     Ok(rows.into_iter().filter_map(|row| row.id.zip(row.tenant)).collect())
 }

@@ -6,6 +6,10 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    COUNTERS = [sql!("service/vitals/counters.sql")];
+}
+
 /// The cumulative inserts and deletes of a table.
 #[derive(Clone, Debug, FromRow)]
 pub struct Counter {
@@ -18,6 +22,6 @@ pub struct Counter {
 pub async fn counters(tx: &mut ReadTx<'_>) -> Result<Vec<Counter>> {
     let service = tx.capabilities().service.clone();
     let home = tx.capabilities().dead_letter_home().to_owned();
-    let count = statement(sql!("service/vitals/counters.sql")).bind(service).bind(home);
+    let count = statement(COUNTERS).bind(service).bind(home);
     tx.rows("look at the server's counters", count).await
 }

@@ -14,17 +14,19 @@ use crate::domain::status::MessageStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::{Decoded, ReadTx};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    BY_ID = [sql!("service/work_rows/by_id.sql")];
+}
 
 /// Reads work rows by id from all three tables. An id may be in two of them (facts §6.24).
 ///
 /// Unreadable rows become placeholders, so that one bad row does not prevent changes to the others.
 pub async fn by_id(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<(RowKey, Decoded<WorkRow>)>> {
-    let find = statement(sql!("service/work_rows/by_id.sql")).bind(ids.to_vec());
-    tx.keyed(FIND, "message_id", find).await
+    tx.keyed(FIND, "message_id", ask(ids)).await
 }
 
 /// Identifies a work row. The id alone is not enough, because it may be in two tables (facts §6.24).
@@ -43,8 +45,8 @@ impl FromRow<'_, PgRow> for RowKey {
 pub(super) const FIND: &str = "find the work rows";
 
 /// The query behind [`by_id`], for batching.
-pub(in crate::store) fn ask(ids: &[Uuid]) -> Inline {
-    Inline::new(sql!("service/work_rows/by_id.sql")).ids(ids)
+pub fn ask(ids: &[Uuid]) -> Statement {
+    statement(BY_ID).bind(ids)
 }
 
 /// Locks rows of one table in stream order and returns the locked ids. With `wait`, it waits up to the lock timeout;

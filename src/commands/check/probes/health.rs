@@ -6,7 +6,7 @@ use crate::domain::diagnosis::Topic;
 use crate::error::Result;
 use crate::store::service::health::{self, Extent};
 use crate::store::service::streams;
-use crate::store::{Inline, ReadTx};
+use crate::store::{ReadTx, Statement};
 
 /// A macro, because the functions of a [`Probe`] can't capture the topic.
 macro_rules! probe {
@@ -31,7 +31,7 @@ fn extent(options: &CheckOptions) -> Extent {
     if options.named { Extent::Whole } else { Extent::Quick }
 }
 
-fn prefetch(tx: &ReadTx<'_>, options: &CheckOptions, topic: Topic) -> Vec<Inline> {
+fn prefetch(tx: &ReadTx<'_>, options: &CheckOptions, topic: Topic) -> Vec<Statement> {
     streams::ask_circumstances(tx).into_iter().chain(health::ask(tx, topic, extent(options))).collect()
 }
 

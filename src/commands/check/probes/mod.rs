@@ -23,7 +23,7 @@ use crate::domain::check::{Unit, Value};
 use crate::domain::diagnosis::Problem;
 use crate::error::Result;
 use crate::store::service::parts::Part;
-use crate::store::{Inline, ReadTx};
+use crate::store::{ReadTx, Statement};
 
 /// Every check, in the order in which they are run and shown.
 pub(super) const PROBES: &[Probe] = &[
@@ -54,7 +54,7 @@ pub(super) struct Probe {
     /// The numbers it measures, the main one first.
     pub measures: &'static [Measure],
     /// The queries it will run, so that those of all checks can be sent together.
-    pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Inline>,
+    pub prefetch: fn(&ReadTx<'_>, &CheckOptions) -> Vec<Statement>,
     /// Returns one value per measure, in the same order.
     pub run: for<'l> fn(&'l mut ReadTx<'_>, &'l mut ServiceCache) -> ProbeFuture<'l>,
 }

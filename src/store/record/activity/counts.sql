@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Counts a service's operations by action and state, with the results of their items.
 -- $1 service
 SELECT o.action, o.state, count(*) AS operations,

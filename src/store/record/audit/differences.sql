@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Finds the oldest audit record that disagrees with its own columns, its operation or the items. An operation may have
 -- one record per chunk, and only the last says how it ended. Verify the hashes first, because this parses the bodies as
 -- JSON.
@@ -6,6 +5,7 @@
 -- Pruned items are compared with the records of the prunes, each of which starts from the result of the previous one.
 -- The items are not compared until all of those records are verified.
 -- $1 first record  $2 last record  $3 the last verified record (null: all are verified)
+-- $4 how many records from the end of the chain, if $1 and $2 are null
 SELECT a.sequence, a.operation_id,
        CASE
            WHEN (a.body::jsonb ->> 'operation_id')::uuid IS DISTINCT FROM a.operation_id
@@ -32,7 +32,8 @@ CROSS JOIN LATERAL (
       AND (place.is_last OR now.key <> ALL ('{state,settled_at,matched,done,skipped,failed,pending,error,chunks,glass_broken_at}'))
 ) AS changed
 CROSS JOIN LATERAL whizbang_operator.prunes_of(a.operation_id, (a.body::jsonb ->> 'chunk')::int, $3) AS prunes
-WHERE a.sequence BETWEEN $1 AND $2
+WHERE a.sequence BETWEEN coalesce($1, (SELECT h.sequence - $4::int + 1 FROM whizbang_operator.audit_head AS h))
+                     AND coalesce($2, (SELECT h.sequence FROM whizbang_operator.audit_head AS h))
   AND (
       (a.body::jsonb ->> 'operation_id')::uuid IS DISTINCT FROM a.operation_id
       OR (a.body::jsonb ->> 'recorded_at')::timestamptz IS DISTINCT FROM a.recorded_at

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- The items of an operation in order, including pending members. Row images omit bodies unless requested.
 -- $1 operation  $2 limit  $3 include bodies  $4 results (null: all)
 SELECT i.ordinal, i.named, i.source_table, i.message_id, i.dead_letter_id, i.stream_id, i.result, i.code, i.message,

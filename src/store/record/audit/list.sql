@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Lists operations by the time at which they began.
 -- $1 after this time  $2 and this operation  $3 limit  $4 services  $5 since  $6 until  $7 actor (LIKE)
 -- $8 actions  $9 id of an operation, message, dead letter or stream  $10 ticket (LIKE)  $11 states

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- The candidates for a canary, with their errors. Only the first member of a stream qualifies, which preserves order.
 -- Streams from an earlier canary come last, because its failures may block them.
 -- $1 operation  $2 length of the error text

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
--- with: service/dead_letters/passing.sql
 -- Stores the matching dead letters as members, by stream in message order. Projection items go in event order, because
 -- their own ids have no meaningful order.
 -- $18 operation

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- Stages dead letter or message ids, with their streams, for order_ids_of_dead_letters.sql.
 -- $1 operation  $2 ids  $3 ordinal of the first
 WITH given AS MATERIALIZED (

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
--- with: service/dead_letters/passing.sql
 -- Like choose_dead_letters.sql, with one dead letter per message: the newest unrecovered one or, if recovered messages
 -- are included, the newest. A dead letter that the service holds because a newer one arrived counts as recovered
 -- (facts §6.32).

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Stores the rows parked by a stream's quarantines as members, in the order of parking. Skips rows that we have
 -- rescheduled or moved since. Rows that a release had to leave parked are selected again by the next release.
 -- $1 operation  $2 service  $3 stream

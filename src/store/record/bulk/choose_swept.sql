@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
--- with: service/dead_letters/passing.sql
 -- Like choose_dead_letters.sql, for dead letters that the service's generation sweep would take.
 -- $18 operation  $19 generation  $20 statuses that the sweep leaves alone
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)

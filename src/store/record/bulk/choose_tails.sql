@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_inbox, wh_perspective_events, whizbang_operator
 -- Stores work rows and their followers as members. They are in reverse order, because followers stay blocked while the
 -- head exists. Inbox rows block nothing, so they have no followers.
 -- $1 operation  $2 the heads  $3 work tables (null: all)

@@ -1,6 +1,5 @@
--- needs: whizbang_operator
--- Stores the matching work rows as members, by stream in the service's order. The caller appends the queries for the
--- three tables and a closing parenthesis.
+-- Stores the matching work rows as members, by stream in the service's order. The queries for the three tables
+-- follow.
 -- $18 operation  $19 reverse the order
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
 SELECT $18,

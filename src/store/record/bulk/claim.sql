@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Locks the next members that nobody else is working on. The row lock is the whole claim, and ends with the
 -- transaction. Every result row has the first remaining ordinal. If other sessions hold all members in the range, the
 -- result is one row with only that ordinal.

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Adds a chunk to its operation's totals, and settles the operation if nothing remains. Run it late, because it locks
 -- the operation. Returns no row if the operation has ended.
 -- $1 operation  $2.. done, skipped, failed of the chunk

@@ -13,9 +13,38 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::dead_letters::ERROR_TEXT;
-use crate::store::service::filters::{self, on_dead_letters, on_work_rows};
+use crate::store::service::filters;
+use crate::store::service::fragments::{PASSING, on_work_rows};
 use crate::store::service::judged::{self, Admitted};
 use crate::store::service::writes::dispositions;
+
+queries! {
+    // Counts an operation's members and their streams.
+    // $1 operation
+    COUNT = ["
+        SELECT count(*) AS members, count(DISTINCT m.stream_id) AS streams FROM whizbang_operator.members AS m WHERE m.operation_id = $1"];
+
+    // Like members_dead_letters.sql, for one work table. Every row has its error, because tables may be interleaved.
+    // $18 operation  $19 length of the error text
+    MEMBERS_WORK_ROWS = on_work_rows("
+        SELECT p.source_table, p.failure_reason, coalesce(p.message_type, p.perspective_name) AS message_type, p.created_at AS at,
+               CASE WHEN octet_length(p.error) > $19 THEN left(p.error, $19) ELSE p.error END AS error_text
+        FROM whizbang_operator.members AS m
+        JOIN passing AS p ON p.message_id = m.id AND p.source_table = m.source_table
+        WHERE m.operation_id = $18");
+
+    MEMBERS_DEAD_LETTERS = [sql!("record/bulk/members_dead_letters.sql")], needs: ["wh_dead_letters"];
+
+    // Like look_dead_letters.sql, for one work table.
+    LOOK_WORK_ROWS = on_work_rows("
+        SELECT p.source_table, p.failure_reason, coalesce(p.message_type, p.perspective_name) AS message_type,
+               count(*) AS count, min(p.created_at) AS oldest_at, max(p.created_at) AS newest_at
+        FROM passing AS p
+        GROUP BY 1, 2, 3");
+
+    LOOK_DEAD_LETTERS = [PASSING, sql!("record/bulk/look_dead_letters.sql")], needs: ["wh_dead_letters"];
+    PAGE = [sql!("record/bulk/page.sql")];
+}
 
 #[derive(Clone, Copy, Debug, FromRow)]
 pub struct Size {
@@ -24,7 +53,7 @@ pub struct Size {
 }
 
 pub async fn size(tx: &mut AuditedTx<'_>) -> Result<Size> {
-    let count = statement(sql!("record/bulk/count.sql")).bind(tx.operation_id());
+    let count = statement(COUNT).bind(tx.operation_id());
     tx.row("count the members", count).await
 }
 
@@ -97,11 +126,11 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSum
     let look = match members {
         Members::WorkRows(_) | Members::Quarantined(_) | Members::Tails(..) => {
             let any = WorkFilter::default();
-            let sql = on_work_rows(tx, &any, sql!("record/bulk/members_work_rows.sql"));
+            let sql = MEMBERS_WORK_ROWS;
             filters::work_rows(sql, &any, &Admitted::ANY, tx.now())
         }
         _ if !tx.capabilities().dead_letters() => return Ok(MemberSummary::default()),
-        _ => statement(sql!("record/bulk/members_dead_letters.sql")),
+        _ => statement(MEMBERS_DEAD_LETTERS),
     };
     let look = look.bind(tx.operation_id()).bind(ERROR_TEXT);
     let mut seen = MemberSummary::default();
@@ -146,7 +175,7 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
         Members::Finished(filter) => (filter, None, true),
         Members::WorkRows(filter) => {
             let admitted = judged::work_rows(tx, filter).await?;
-            let sql = on_work_rows(tx, filter, sql!("record/bulk/look_work_rows.sql"));
+            let sql = LOOK_WORK_ROWS;
             return counted(tx, filters::work_rows(sql, filter, &admitted, tx.now())).await.map(Some);
         }
         Members::Ids(_)
@@ -157,15 +186,10 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
     };
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    let look = filters::dead_letters(
-        on_dead_letters!("record/bulk/look_dead_letters.sql"),
-        filter,
-        &admitted,
-        filters::FilterContext::by(tx),
-    )
-    .bind(sweep.cloned())
-    .bind(dispositions::left_by_sweep(tx))
-    .bind(finished);
+    let look = filters::dead_letters(LOOK_DEAD_LETTERS, filter, &admitted, filters::FilterContext::by(tx))
+        .bind(sweep.cloned())
+        .bind(dispositions::left_by_sweep(tx))
+        .bind(finished);
     counted(tx, look).await.map(Some)
 }
 
@@ -177,7 +201,7 @@ async fn counted(tx: &mut ReadTx<'_>, look: Statement) -> Result<Kinds> {
 /// Returns a window of `limit` ordinals, starting with the first member at or after `from`, and the ordinal to continue
 /// from.
 pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Claim, i32)> {
-    let page = statement(sql!("record/bulk/page.sql")).bind(tx.operation_id()).bind(from).bind(limit);
+    let page = statement(PAGE).bind(tx.operation_id()).bind(from).bind(limit);
     let members: Vec<Member> = tx.rows("look at the members", page).await?;
     let of_one = of_one_table(&members, |member| member.work_table.as_deref());
     let next = of_one.last().map_or(from, |last| last.ordinal.saturating_add(1));

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/dead_letters/passing.sql
 -- Counts an operation's would-be members by table, reason and type, for read-only roles. The conditions match
 -- choose_dead_letters.sql, choose_swept.sql and choose_finished.sql.
 -- $18 generation of a sweep (null: no sweep)  $19 statuses that the sweep leaves alone  $20 only finished ones

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- The dead letter members of an operation, with the attributes that a plan groups by. The program counts them, because
 -- only it can compute error signatures. Errors repeat in most outages, so a text is omitted if one of the previous four
 -- rows has it. Only long texts are truncated, because truncating has to count characters.

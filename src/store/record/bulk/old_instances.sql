@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- The instances whose newest dead letter is not of the newest generation. No index helps, so all instances are checked
 -- in one scan.
 -- $1 instances  $2 the newest generation

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- An operation with its progress and approval.
 -- $1 operation
 SELECT o.action, o.service, o.state, o.actor, o.database_role, o.reason, o.selection, o.parameters, o.started_at, o.judged, o.ready,

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- Turns staged ids into members, in the order of choose_dead_letters.sql. Unknown ids come last.
 -- $1 operation
 WITH given AS (

@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_perspective_events, whizbang_operator
 -- Turns the staged ids of a promote into members, with each stream in reverse order as in choose_tails.sql. Inbox rows
 -- block nothing.
 -- $1 operation

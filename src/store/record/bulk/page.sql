@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- A page of an operation's members. This uses a range instead of LIMIT. The planner does not know how many members
 -- there are, and with LIMIT it would sort them all.
 -- $1 operation  $2 from this ordinal on  $3 how many ordinals

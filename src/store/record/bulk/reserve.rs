@@ -15,6 +15,14 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::writes::dispositions::Entry;
 use crate::store::service::writes::reservations;
 
+queries! {
+    // Reserved dead letters, recognised by the note from service/writes/bulk/reserve.sql.
+    // $1 ids  $2 pattern of the note (LIKE)
+    DISPOSITIONS_RESERVED = ["
+        SELECT d.dead_letter_id AS id FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes LIKE $2"],
+        needs: ["wh_dead_letters"];
+}
+
 /// The start of the note on a reserved dead letter.
 const RESERVED: &str = "reserved for operation";
 /// The chunk number of audit records that cover no items.
@@ -27,9 +35,7 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
     if ids.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let find = statement(sql!("record/dispositions/reserved.sql"))
-        .bind(ids.to_vec())
-        .bind(format!("%: {RESERVED} %"));
+    let find = statement(DISPOSITIONS_RESERVED).bind(ids.to_vec()).bind(format!("%: {RESERVED} %"));
     tx.ids("look at what is reserved", find).await
 }
 

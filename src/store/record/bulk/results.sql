@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Counts an operation's items by result and code. The operation's row has the number of done items, and an index covers
 -- the other items. Items that a replay handed to the service are stored as done but reported as pending.
 -- $1 operation

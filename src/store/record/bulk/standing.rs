@@ -11,8 +11,20 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    // The totals of an operation.
+    // $1 operation
+    TOTALS = ["
+        SELECT o.matched, o.done, o.skipped, o.failed, o.pending
+        FROM whizbang_operator.operations AS o
+        WHERE o.operation_id = $1"];
+
+    RESULTS = [sql!("record/bulk/results.sql")];
+    OPERATION = [sql!("record/bulk/operation.sql")];
+}
+
 pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Tally>> {
-    let totals = statement(sql!("record/bulk/totals.sql")).bind(operation);
+    let totals = statement(TOTALS).bind(operation);
     let totals: Option<Totals> = tx.optional("look at the operation", totals).await?;
     Ok(totals.map(|totals| totals.tally()))
 }
@@ -30,7 +42,7 @@ pub struct ResultGroup {
 
 /// Counts an operation's items by result.
 pub async fn results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultGroup>> {
-    let results = statement(sql!("record/bulk/results.sql")).bind(operation);
+    let results = statement(RESULTS).bind(operation);
     tx.rows("look at the items", results).await
 }
 
@@ -103,6 +115,6 @@ impl Operation {
 
 pub async fn operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Operation>> {
     tx.capabilities().require_approvals()?;
-    let find = statement(sql!("record/bulk/operation.sql")).bind(id);
+    let find = statement(OPERATION).bind(id);
     tx.optional("look at the operation", find).await
 }

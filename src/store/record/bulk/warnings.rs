@@ -15,6 +15,19 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::instances;
 use crate::store::service::writes::promotion;
 
+queries! {
+    // Counts the members that arrived so often that the service may treat them as poison.
+    // $1 operation  $2 arrivals
+    SEEN_OFTEN = ["
+        SELECT count(*) AS count
+        FROM whizbang_operator.members AS m
+        JOIN wh_message_deduplication AS seen ON seen.message_id = m.message_id
+        WHERE m.operation_id = $1 AND m.source_table IN ('wh_inbox', 'broker') AND seen.observation_count >= $2"],
+        needs: ["wh_message_deduplication.observation_count"];
+
+    OLD_INSTANCES = [sql!("record/bulk/old_instances.sql")], needs: ["wh_dead_letters"];
+}
+
 /// After this many arrivals, the service may treat a replay as poison (facts §1.12).
 const OFTEN: i32 = 3;
 
@@ -51,7 +64,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
     }
     let mut warnings: Warnings = found.into_iter().map(|(what, count)| (what.to_owned(), count)).collect();
     if tx.capabilities().column("wh_message_deduplication", "observation_count") {
-        let seen = statement(sql!("record/bulk/seen_often.sql")).bind(operation).bind(OFTEN);
+        let seen = statement(SEEN_OFTEN).bind(operation).bind(OFTEN);
         let Count { count } = tx.row("look at how often they arrived", seen).await?;
         if count > 0 {
             warnings.push((
@@ -62,7 +75,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
     }
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     if let (Some(newest), false) = (promotion::generation(tx).await?, live.is_empty()) {
-        let old = statement(sql!("record/bulk/old_instances.sql")).bind(live).bind(newest.clone());
+        let old = statement(OLD_INSTANCES).bind(live).bind(newest.clone());
         let old: Vec<Uuid> = tx.ids("look at the generations of the instances", old).await?;
         if !old.is_empty() {
             let count = i64::try_from(old.len()).unwrap_or(i64::MAX);

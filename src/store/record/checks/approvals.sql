@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- A service's operations that await approval, and those that bypassed it within the last day.
 -- $1 service
 SELECT waiting.count AS waiting, waiting.since, waiting.first AS first_waiting,

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Partly done operations that nobody is working on, latest first. No chunk is running, and the last audit record is
 -- over a minute old. An operation that waits for a canary or for the service's backlog may pause for an hour.
 -- $1 service

@@ -1,4 +1,3 @@
--- needs: whizbang_operator, wh_outbox, wh_perspective_events
 -- Rows that we parked, that have been due for at least a minute, and that nothing has claimed or rescheduled. A claim
 -- may take up to a minute.
 -- $1 service

@@ -1,5 +1,3 @@
--- needs: wh_stream_purge_markers, wh_dead_letters
--- with: service/replay/records*.sql
 -- Counts the dead letters and saved rows of purged streams (facts §1.17).
 -- $1 streams (null: all that have any)  $2 service
 SELECT p.stream_id, count.dead_letters, count.saved_rows
@@ -7,7 +5,7 @@ FROM wh_stream_purge_markers AS p
 CROSS JOIN LATERAL (
     SELECT (SELECT count(*) FROM wh_dead_letters AS d WHERE d.stream_id = p.stream_id) AS dead_letters,
            (
-               SELECT count(*) FROM items AS i JOIN operations AS o ON o.operation_id = i.operation_id
+               SELECT count(*) FROM recorded_items AS i JOIN recorded_operations AS o ON o.operation_id = i.operation_id
                WHERE i.stream_id = p.stream_id AND o.service = $2 AND o.action <> 'erase'
                  AND (i.before IS NOT NULL OR jsonb_typeof(i.after) <> 'null')
            ) AS saved_rows

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Stores the result of an invariant's latest check.
 -- $1 service  $2 invariant  $3 time of the check  $4 verdict  $5 violations  $6 error
 INSERT INTO whizbang_operator.invariant_checks AS c (service, invariant, checked_at, verdict, violations, error, held_at)

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- The latest check of each of a service's invariants, with its number of open findings.
 -- $1 service
 SELECT c.invariant, c.checked_at, c.verdict, c.violations, c.error, c.held_at, found.open, found.critical

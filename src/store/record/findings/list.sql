@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Lists findings by the time at which they were first seen.
 -- $1 after this time  $2 and this finding  $3 limit  $4 services  $5 invariants  $6 states  $7 severities
 -- $8 sagas, by name or id  $9 first seen since this time  $10 and before this one  $11 newest first

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Applies a check to an invariant's findings. It opens new ones, marks persisting ones as seen, reopens closed and
 -- changed ones, and closes those that are gone, resolved or not. Findings that a later snapshot judged are untouched.
 -- $1 service  $2 invariant  $3 saga  $4 severity  $5 repair  $6 time of the snapshot  $7 whether these are all

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Resolves open findings. The resolution covers their current details.
 -- $1 operation  $2 evidence  $3 findings  $4 the digests that they must still have
 WITH resolved AS (

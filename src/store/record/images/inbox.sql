@@ -1,4 +1,3 @@
--- needs: wh_inbox, wh_inbox_state, whizbang_operator
 -- Like work_rows.sql, for both tables of a split inbox. An image needs every column, also those that this program
 -- does not know, so `inbox_rows` cannot serve.
 -- $1 operation  $2 ordinals of the items  $3 keys  $4 name of the table

@@ -1,5 +1,3 @@
--- needs: whizbang_operator
--- tables: wh_outbox, wh_inbox, wh_perspective_events
 -- Records work rows as the before-images of items. A JSON null scope and an SQL NULL look the same in JSON, so
 -- json_nulls distinguishes them.
 -- $1 operation  $2 ordinals of the items  $3 keys  $4 name of the table

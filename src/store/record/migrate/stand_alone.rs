@@ -13,6 +13,18 @@ use crate::store::postgres::statement::statement;
 use crate::store::service::instances;
 use crate::store::service::whizbang_schema::Shape;
 
+queries! {
+    // The version mark that this program wrote when it created the schema. Returns no row if a service has migrated the
+    // schema since.
+    MARK = ["
+        SELECT v.library_version::text AS mark
+        FROM wh_schema_versions AS v
+        WHERE v.library_version LIKE 'stand-alone%' AND NOT EXISTS (SELECT FROM wh_schema_migrations)
+        ORDER BY v.id DESC
+        LIMIT 1"],
+        needs: ["wh_schema_versions", "wh_schema_migrations"];
+}
+
 /// The plan for the stand-alone schema.
 #[derive(Clone, Debug)]
 pub struct StandAlone {
@@ -62,7 +74,7 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
         ["wh_schema_versions", "wh_schema_migrations"].iter().all(|table| tx.capabilities().table(table));
     let marked: Option<SchemaMark> = match has_bookkeeping {
         true => {
-            let ask = statement(sql!("record/migrate/mark.sql"));
+            let ask = statement(MARK);
             tx.optional("see who made the schema", ask).await?
         }
         false => None,

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- Records done items, with their dead letters as before-images.
 -- $1 operation  $2 ordinals  $3 dead letters  $4.. what was named, source table, message, after  $8 chunk (null: the whole operation)
 INSERT INTO whizbang_operator.items

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Records the results of items.
 -- $1 operation  $2 ordinals  $3.. their columns  $12 chunk (null: the whole operation)
 INSERT INTO whizbang_operator.items AS i

@@ -1,4 +1,3 @@
--- needs: wh_event_store, whizbang_operator
 -- The current state of the messages of an operation's inbox items.
 -- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text
 SELECT i.ordinal, w.message_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.message_id IS NOT NULL AS is_there,

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- An operation's done items that were not undone, each with its message's newest dead letter since then. "incarnations"
 -- counts all dead letters since then. The status is that of the newest dead letter, or else of the item's own.
 -- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text

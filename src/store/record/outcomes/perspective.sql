@@ -1,4 +1,3 @@
--- needs: wh_perspective_events, wh_perspective_cursors, wh_event_store, whizbang_operator
 -- The current state of an operation's projection items.
 -- $1 operation  $2 only ordinals below this (null: all)  $3 length of the error text
 SELECT i.ordinal, w.event_work_id IS NOT NULL AND w.processed_at IS NULL AS waits, w.event_work_id IS NOT NULL AS is_there,

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- The holds of a repair attempt that were not undone, newest first, each with the ids it was given.
 -- $1 operation of the try
 SELECT held.operation_id, held.action, array_agg(i.named::uuid ORDER BY i.ordinal) AS ids

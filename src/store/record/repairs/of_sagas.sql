@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- The started and finished repairs of sagas, oldest first.
 -- $1 service  $2 kind of saga  $3 saga ids (null: the open repairs of all sagas)
 SELECT r.repair_key, r.saga_id, r.invariant, r.action, r.state, r.outside, r.undone, r.remains, r.why, r.tries, r.started_at,

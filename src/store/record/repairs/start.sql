@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Starts a repair, or restarts one that is still in the expected state. Returns no row if another session was first.
 -- "outside" carries over that an earlier attempt may have left external or partial effects, whatever becomes of this
 -- attempt.

@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_inbox, wh_perspective_events, whizbang_operator
 -- Items whose images an unpark, replay or undo may still need, because their messages are in a work table or are dead
 -- and unrecovered.
 -- $1 operations  $2 their chunks (one entry per part in both)

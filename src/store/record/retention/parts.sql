@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- The parts of old enough operations that still have row images, oldest first. "stays" is the reason why all of an
 -- operation's images must be kept.
 -- $1 service  $2 minimum seconds since the operation ended

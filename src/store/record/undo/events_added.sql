@@ -1,4 +1,3 @@
--- needs: wh_event_store, whizbang_operator
 -- Items whose events came into the event store after the messages had died: the service's recovery put them there.
 -- $1 operation  $2 ordinals of its items
 SELECT i.ordinal

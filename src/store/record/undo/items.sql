@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- What an operation did to messages, including the before-image if it is a work row.
 -- $1 operation  $2 ids  $3 whether they are messages rather than dead letters
 SELECT i.ordinal, i.source_table AS item_table, i.dead_letter_id, i.message_id, i.stream_id,

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- An actor's last operation that changed something and was not undone. Runbook steps count as separate changes, while
 -- other child operations are undone with their parent. "is_older" means that the actor made a later change, for example
 -- one that was already undone, so this may not be the one that the actor has in mind.

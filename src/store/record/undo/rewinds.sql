@@ -1,4 +1,3 @@
--- needs: wh_perspective_cursors, wh_perspective_events, whizbang_operator
 -- Items of projections that the service's recovery told to rewind to their events (bit 32, facts §1.5).
 -- $1 operation  $2 ordinals of its items
 SELECT i.ordinal

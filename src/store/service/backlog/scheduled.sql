@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_perspective_events
 -- Counts unprocessed rows scheduled for later, by table, reason and time left. A wait counts as back-off if the row
 -- failed and the back-off rule puts that failure in the past (facts §3.2).
 -- $1 delay in seconds after each number of tries, from 0 on; the last entry applies to all higher counts
@@ -22,7 +21,7 @@ FROM (
     FROM (
         SELECT 'wh_outbox' AS source_table, w.status, w.attempts AS tries, w.scheduled_for,
                w.coalesce_group IS NOT NULL AS coalescing
-        FROM outbox_rows AS w
+        FROM outbox_part AS w
         WHERE w.scheduled_for > now() AND w.processed_at IS NULL
         UNION ALL
         SELECT 'wh_inbox', w.status, w.attempts, w.scheduled_for, false

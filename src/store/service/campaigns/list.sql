@@ -1,11 +1,10 @@
--- needs: wh_dlq_probe_campaigns, wh_dead_letters
 -- Lists canary campaigns, and errors with held dead letters but no campaign, latest first (facts §1.11). Campaigns skip
 -- dead letters with an operator decision (facts §2).
 -- $1 row limit  $2 length of the error text
 WITH held AS (
     SELECT d.error_fingerprint::text AS fingerprint, count(*) AS held, max(d.dead_lettered_at) AS newest,
            (array_agg(d.dead_letter_id ORDER BY d.dead_lettered_at DESC, d.dead_letter_id))[1] AS sample
-    FROM wh_dead_letters AS d
+    FROM dead_letters_part AS d
     WHERE d.recovered_at IS NULL AND d.recovery_status = 2 AND d.operator_disposition NOT IN (2, 3)
       AND d.error_fingerprint IS NOT NULL
     GROUP BY d.error_fingerprint

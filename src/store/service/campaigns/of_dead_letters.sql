@@ -1,4 +1,3 @@
--- needs: wh_dlq_probe_campaigns, wh_dead_letters
 -- The latest campaign for each dead letter's error, and whether the dead letter is one of its probes.
 -- $1 ids  $2 count all held dead letters, which may scan the table (false: use only these ids)
 SELECT DISTINCT ON (d.dead_letter_id)

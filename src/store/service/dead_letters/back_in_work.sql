@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, wh_outbox, wh_inbox, wh_perspective_events
 -- Finds the dead letters whose message is already in the table that recovery would put it into.
 -- $1 dead letters
 SELECT d.dead_letter_id AS id

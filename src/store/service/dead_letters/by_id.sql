@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Reads dead letters by their own ids or by those of their messages, newest first. The source tables are listed because
 -- the index of messages begins with that column.
 -- $1 ids  $2 length of the error text  $3 the ids are those of messages

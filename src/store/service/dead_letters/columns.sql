@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Lists the table's columns in order: whether each is required, whether an export writes it as JSON even in a text
 -- field, and whether it holds text, times or numbers.
 SELECT a.attname::text AS name, a.attnotnull AS required,

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/dead_letters/passing.sql
 -- Lists the dead letters that the service recovers by itself, soonest first. This is the condition of
 -- fetch_dead_letters_due (facts §3.1) without the time check. A dead letter with no retry time is due from its death,
 -- or immediately if that is in the future.

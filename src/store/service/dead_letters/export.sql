@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/dead_letters/passing.sql
 -- Exports complete dead letters as JSON lines, oldest first. Returns as many as fit, and at least one.
 -- $18 after this id  $19 limit  $20 bytes of lines  $21 only these dead letters
 SELECT p.id, p.line

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/dead_letters/passing.sql
 -- Lists the distinct error texts that match any pattern, and when each first appeared in each generation.
 -- $18 length of the error text  $19 LIKE patterns (null: any text)
 SELECT hashtextextended(t.text, 0) AS hash, t.text, t.generation, t.first_at

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Finds the latest generation: the one whose first dead letter is the most recent.
 SELECT d.generation
 FROM wh_dead_letters AS d

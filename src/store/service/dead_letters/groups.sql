@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/dead_letters/needs_you.sql
 -- Groups dead letters by error, using the program's mapping of texts to groups. A group's figures come only from its
 -- own rows, and its sample is the newest of them.
 -- $20 hashes of error texts  $21 the numbers of their groups  $22 length of the error text

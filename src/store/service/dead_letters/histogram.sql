@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/dead_letters/needs_you.sql
 -- Counts dead letters by the attribute in $20. There are only two keys, a number and a text, because each extra key
 -- slows the grouping down.
 -- $20 what to group by  $21 age bucket bounds  $22 group by error texts  $23 their length

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Compares exported dead letters with existing rows of the same id, ignoring columns that operators and recovery change
 -- over time.
 -- $1 lines

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Reads all dead letters of some messages, newest first, without bodies. A dead letter id stands for its message. The
 -- source tables are listed because the index starts with that column. stack_id is unqualified so that it falls back to
 -- the null in "absent" on older schemas.

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/dead_letters/passing.sql
 -- Marks the filtered dead letters that need a person. They are undecided, and the service will not recover them (facts
 -- §3.1) because they are not pending, their table is unknown to it, or its tries are used up.
 -- $18 status 1 means that the message is back in its queue (facts §6.31)

@@ -1,6 +1,5 @@
--- needs: wh_dead_letters, wh_event_store
--- The only definition of the dead letter filter. This CTE is prepended to statements that name it in their `with:`
--- header, and is planned with them. Signatures and verdicts are judged by the program and arrive as a list of matching
+-- The only definition of the dead letter filter. It is planned with the query that follows.
+-- Signatures and verdicts are judged by the program and arrive as a list of matching
 -- cases.
 -- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
 -- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
@@ -10,8 +9,7 @@
 -- $17 matching cases, and rows that are exceptions to their case (null: any); see judged.rs
 WITH passing AS NOT MATERIALIZED (
     SELECT d.*
-    FROM wh_dead_letters AS d
-    -- where more is asked:
+    FROM dead_letters_part AS d
     WHERE ($1::int[] IS NULL OR d.failure_reason = ANY ($1))
       AND ($2::text[] IS NULL OR d.message_type LIKE ANY ($2))
       AND ($3::text[] IS NULL OR d.destination LIKE ANY ($3))
@@ -63,5 +61,4 @@ WITH passing AS NOT MATERIALIZED (
           OR (concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type)) = ANY ($17))
           <> (concat(md5(left(d.error_text, 4000)), ' ', d.failure_reason, ' ', d.attempts_when_dlq, ' ', coalesce(d.perspective_name, d.message_type), ' ',
                      d.source_table, ' ', d.dead_letter_id) = ANY ($17)))
-    -- end
 )

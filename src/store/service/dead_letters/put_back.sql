@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, wh_outbox.recovered_from_dead_letter_id, wh_inbox_state, wh_perspective_events
 -- For dead letters that were put back before, whatever their status now, returns whether the message is still waiting
 -- or running. If it is not, and there is no newer dead letter, it has probably run (facts §7).
 -- $1 dead letters

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, wh_event_store
--- with: service/dead_letters/passing.sql
 -- Gives each dead letter its scope: the saved one, that of the last current hop of its message, or that of a
 -- projection's event (facts §3.6). passing.sql has to repeat this, because it comes first.
 , scoped AS NOT MATERIALIZED (

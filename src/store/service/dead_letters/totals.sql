@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Counts dead letters by the attributes that determine what happens to them next, and by hour of death within the last
 -- day.
 -- $1 only those that died within this time (null: all)  $2 group by hour, which doubles the run time
@@ -6,7 +5,7 @@ SELECT d.recovery_status, d.operator_disposition AS disposition, d.recovered_at 
        d.failure_reason, d.recovery_attempts, d.source_table, hour.ago AS hours_ago,
        count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest,
        min(coalesce(d.next_recovery_at, now())) AS due_at
-FROM wh_dead_letters AS d
+FROM dead_letters_part AS d
 CROSS JOIN LATERAL (
     SELECT CASE
         WHEN $2 AND d.dead_lettered_at BETWEEN now() - interval '1 day' AND now()

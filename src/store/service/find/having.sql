@@ -1,4 +1,3 @@
--- with: service/find/next_*.sql
 -- Returns the rows of the batch that contain the text. There is always at least one row, which gives the batch's size
 -- and where the next batch starts.
 SELECT seen.count AS seen, seen.last, hit.id, hit.stream_id, hit.message_type, hit.at, left(hit.error, 4000) AS error,

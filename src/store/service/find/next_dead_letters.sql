@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- The next batch of dead letters to search, newest first. Those of projections include their events. This CTE is
 -- prepended to having.sql and planned with it.
 -- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped

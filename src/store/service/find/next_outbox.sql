@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- The next batch of outbox rows to search, newest first. This CTE is prepended to having.sql and planned with it.
 -- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped
 -- $5 true: failed, parked or scheduled rows; false: all others

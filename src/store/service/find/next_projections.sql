@@ -1,4 +1,3 @@
--- needs: wh_perspective_events
 -- The next batch of failed projection items to search, newest first, with their events. Items awaiting their first try
 -- are found through their event instead. This CTE is prepended to having.sql and planned with it.
 -- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped

@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- Lists the waiting rows of these streams in order, matching idx_outbox_stream_run if it exists. Rows waiting to be
 -- grouped never wait for another row, and block only if $3 is set (facts §6.16). "blocks" means that later rows cannot
 -- be claimed before "until". "due" means that the row's own schedule and lease allow a claim (facts §4).

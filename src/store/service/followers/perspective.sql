@@ -1,4 +1,3 @@
--- needs: wh_perspective_events
 -- Rows of these streams in the order of each perspective. Finished rows block too, where debug mode
 -- keeps them (facts §4).
 -- $1 streams  $2 row limit

@@ -1,4 +1,3 @@
--- needs: wh_perspective_events, wh_event_store, wh_event_body
 -- Counts the projection items that are claimed repeatedly although their event has no body (facts §6.37), and returns
 -- the oldest. No index finds them.
 -- $1 stream (null: all)  $2 maximum number of items to read (null: all)

@@ -1,4 +1,3 @@
--- needs: wh_settings, wh_message_deduplication, wh_outbox, wh_perspective_events
 -- Maintenance records no runs, so this looks for rows that it should have deleted more than a day ago (facts §6.11):
 -- expired deduplication rows, and finished rows among the first of each work table. All reads use an index.
 WITH setting AS (

@@ -1,4 +1,3 @@
--- needs: wh_perspective_cursors
 -- Counts the rewinds that have been pending for an hour (facts §1.5), and returns the oldest. No index finds them.
 -- $1 stream (null: all)  $2 maximum number of cursors to read (null: all)
 WITH overdue AS (

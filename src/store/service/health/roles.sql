@@ -1,4 +1,3 @@
--- needs: wh_role_assignments, function wh_role_is_held
 -- Finds the required roles that have had no holder for five minutes (facts §1.19).
 SELECT count(*) AS count, false AS partial, string_agg(r.role, ',' ORDER BY r.role) AS name, min(vacant.since) AS since,
        NULL::uuid AS stream_id, NULL::uuid AS message_id, NULL::int AS attempts

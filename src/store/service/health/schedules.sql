@@ -1,4 +1,3 @@
--- needs: wh_schedules
 -- Counts the active schedules that are more than a minute late (facts §1.13), and returns the one that is due longest.
 -- $1 stream (null: all)
 SELECT count(*) OVER () AS count, false AS partial, coalesce(s.schedule_key::text, s.schedule_id::text) AS name,

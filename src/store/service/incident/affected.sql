@@ -1,4 +1,3 @@
--- with: service/dead_letters/scoped.sql
 -- The tenants and the customers with the most dead letters. A customer belongs to a tenant, because two tenants may use
 -- the same customer id.
 -- $18 since  $19 until  $20 how many of each

@@ -1,4 +1,3 @@
--- with: service/overview/rows_*.sql
 -- Counts the unprocessed rows of one work table by the period in which they were stored. Period 0 is before the first edge.
 -- $1 the edges of the periods, ascending
 SELECT width_bucket(w.created_at, (SELECT $1::text[]::timestamptz[])) AS period, count(*) AS count

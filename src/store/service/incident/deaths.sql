@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Counts dead letters by the period in which they died, and by whether they were recovered since. One that
 -- maintenance settled never ran (facts §1.17).
 -- $1 since  $2 until  $3 the edges of the periods, ascending

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Sums the amounts in the bodies of dead letters by currency: of all messages, and of those that were not recovered. A
 -- message counts once, with the amount of its last dead letter. Only what looks like the code of a currency leaves the
 -- database, so that a wrong path does not copy texts from the bodies.

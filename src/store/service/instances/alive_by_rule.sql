@@ -1,4 +1,3 @@
--- needs: wh_service_instances, function wh_instance_is_live
 -- Lists the instances, using the service's own function to decide which are alive (facts §1.7).
 SELECT i.instance_id, i.host_name, i.started_at, i.last_heartbeat_at, i.liveness_window_seconds,
        wh_instance_is_live(i.instance_id) AS live

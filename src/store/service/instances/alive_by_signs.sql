@@ -1,4 +1,3 @@
--- needs: wh_service_instances
 -- Lists the instances of a service that has no liveness function (facts §1.7). An instance is alive if it has a
 -- heartbeat within its own window, a session on this database named after it, or its session-level advisory lock. Every
 -- role can see session names. We call the functions behind pg_stat_activity and pg_locks, because the views join extra

@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- Finds schedule occurrences that are parked forever in the outbox. The caller checks their metadata for an
 -- at-most-once guarantee.
 -- $1 limit  $2 rows that wait to be grouped block, too (facts §6.16)

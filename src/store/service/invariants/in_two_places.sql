@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, public.wh_dead_letters
 -- Dead letters of the service that are in public as well, unless both are recovered (facts §0, migration 105).
 -- $1 limit
 SELECT d.dead_letter_id::text AS key,

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Finds work rows still parked after the end of our park. Their schedule and attempts show that nobody has touched them
 -- since.
 -- $1 limit  $2 service

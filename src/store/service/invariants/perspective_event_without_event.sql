@@ -1,4 +1,3 @@
--- needs: wh_perspective_events, wh_event_store
 -- Finds waiting perspective events whose event is missing. They are leased repeatedly without an error (facts §4). The
 -- sink for collective events is excluded, because it does not project a single event.
 -- $1 limit

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, wh_perspective_events, wh_perspective_cursors, wh_event_store
 -- Finds recovered projection dead letters with no work row, no later death and no cursor activity that could account
 -- for them. Those recovered in the last 5 minutes may still be in flight. The sink for collective events has no cursor.
 -- $1 limit

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Finds messages that the service could still run from more than one dead letter. Dead letters that are held
 -- indefinitely do not count: they run only through a replay, which warns about the others. Since October 2026 the
 -- service itself holds older dead letters that way (facts §1.9).

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Like messages.sql, for a range of dead letter ids. Those of projections are found through their events.
 -- $1 first id  $2 last id  $3 the text, JSON-escaped  $4 limit
 SELECT m.id, m.headers

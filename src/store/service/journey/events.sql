@@ -1,4 +1,3 @@
--- needs: wh_event_store, wh_perspective_events
 -- The stored events among some messages, each with the work rows of its projections.
 -- $1 messages
 SELECT e.event_id, e.event_type::text, e.created_at,

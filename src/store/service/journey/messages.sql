@@ -1,4 +1,3 @@
--- needs: wh_event_store, wh_outbox, wh_inbox
 -- The metadata and hops of the messages in a range of ids, where they contain a text. Events are looked up one by one,
 -- because a join would read all bodies.
 -- $1 first id  $2 last id  $3 the text, JSON-escaped  $4 limit

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/dead_letters/passing.sql
 -- Lists the distinct cases of dead letters for the program to judge. `key` identifies a case in passing.sql.
 SELECT concat(md5(c.error), ' ', c.failure_reason, ' ', c.attempts, ' ', c.message_type) AS key, c.*
 FROM (

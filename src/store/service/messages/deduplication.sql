@@ -1,4 +1,3 @@
--- needs: wh_message_deduplication
 -- Whether the service saw the message arrive, and how often if the schema counts that. See other_tables.rs.
 -- $1 ids: the event, the message, then any others
 SELECT 'deduplication' AS source, NULL::uuid AS id, NULL::uuid AS stream_id, NULL::text AS name,

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Lists this service's operations on some messages and dead letters, including the edit that created a message. It also
 -- lists operations that only named them: those that failed entirely or found no row (flags: 1). See other_tables.rs.
 -- $1 ids: the event, the message, then any others  $2 dead letters  $3 service

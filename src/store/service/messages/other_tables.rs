@@ -9,9 +9,27 @@ use crate::domain::trace::{
     Deduplication, MessageTrace, OperationItem, ReceptorRun, ScheduleRun, StoredEvent,
 };
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    EVENT = [sql!("service/messages/event.sql")];
+    DEDUPLICATION = [sql!("service/messages/deduplication.sql")], needs: ["wh_message_deduplication"];
+    RECEPTORS = [sql!("service/messages/receptors.sql")], needs: ["wh_receptor_processing.event_id"];
+    SCHEDULE_RUNS = [sql!("service/messages/schedule_runs.sql")], needs: ["wh_schedule_runs"];
+    UNSEARCHED = [sql!("service/messages/unsearched.sql")];
+
+    // Returns a row if operations.sql has anything to find for a message without dead letters.
+    // $1 message
+    CHANGED = ["
+        SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = $1 OR (i.named = ($1)::text AND i.message_id IS NULL)
+        UNION ALL
+        SELECT true FROM whizbang_operator.operations AS o WHERE o.action = 'edit' AND o.parameters ->> 'message_id' = ($1)::text
+        LIMIT 1"];
+
+    OPERATIONS = [sql!("service/messages/operations.sql")];
+}
 
 const DOING: &str = "look for the message";
 
@@ -36,21 +54,21 @@ struct TraceRow {
 }
 
 /// The queries behind [`search`], for batching. `ids` holds the event id, the message id, then any others.
-pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Inline; 5] {
-    let of = |table, sql| Inline::new(if tx.capabilities().table(table) { sql } else { "" }).ids(ids);
+pub(super) fn ask(tx: &ReadTx<'_>, ids: &[Uuid]) -> [Statement; 5] {
+    let of = |table, sql| statement(if tx.capabilities().table(table) { sql } else { NOTHING }).bind(ids);
     [
-        of("wh_event_store", sql!("service/messages/event.sql")),
-        of("wh_message_deduplication", sql!("service/messages/deduplication.sql")),
-        of("wh_receptor_processing", sql!("service/messages/receptors.sql")),
-        of("wh_schedule_runs", sql!("service/messages/schedule_runs.sql")),
-        Inline::new(sql!("service/messages/unsearched.sql")),
+        of("wh_event_store", EVENT),
+        of("wh_message_deduplication", DEDUPLICATION),
+        of("wh_receptor_processing", RECEPTORS),
+        of("wh_schedule_runs", SCHEDULE_RUNS),
+        statement(UNSEARCHED),
     ]
 }
 
 /// A query that returns a row if any of our operations involved the message.
-pub(super) fn ask_changed(tx: &ReadTx<'_>, id: Uuid) -> Inline {
+pub(super) fn ask_changed(tx: &ReadTx<'_>, id: Uuid) -> Statement {
     let readable = tx.capabilities().operations_readable;
-    Inline::new(if readable { sql!("service/messages/changed.sql") } else { "" }).id(id)
+    statement(if readable { CHANGED } else { NOTHING }).bind(id)
 }
 
 /// Adds the results of [`ask`] and [`ask_changed`] for a message without dead letters.
@@ -103,10 +121,7 @@ pub(super) async fn of_messages(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, i
         return Ok(());
     }
     let dead: Vec<Uuid> = trace.dead.iter().map(|row| row.letter.dead_letter_id).collect();
-    let find = statement(sql!("service/messages/operations.sql"))
-        .bind(ids)
-        .bind(dead)
-        .bind(tx.capabilities().service.clone());
+    let find = statement(OPERATIONS).bind(ids).bind(dead).bind(tx.service());
     tx.rows(DOING, find).await?.into_iter().for_each(|row| add(trace, row));
     // Two searches may find the same operation.
     trace.operations.sort_by_key(|item| (item.started_at, item.operation_id, item.ordinal));

@@ -1,4 +1,3 @@
--- needs: wh_schedule_runs
 -- Finds the schedule runs of an occurrence, for other_tables.rs. There is no index, so it runs only while the table is
 -- small (see unsearched.sql).
 -- $1 ids: the event, the message, then any others

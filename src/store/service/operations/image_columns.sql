@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- The columns that the before-images of all these items have; an image from before an upgrade of the service has fewer.
 -- $1 operation  $2 ordinals of its items
 SELECT pair.key

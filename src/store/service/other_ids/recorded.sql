@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Finds which ids appear as dead letters or messages in this service's operations, with the message of each. The
 -- service deletes both once they are finished (facts §6.11).
 -- $1 ids  $2 service

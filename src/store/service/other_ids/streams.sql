@@ -1,4 +1,3 @@
--- needs: wh_active_streams, wh_event_store, wh_outbox, wh_perspective_events
 -- Finds which ids are streams, using only stream indexes.
 -- $1 ids
 SELECT named.id, NULL::uuid AS related, NULL::text AS name

@@ -1,4 +1,3 @@
--- with: service/overview/rows_*.sql
 -- Counts the unprocessed rows of one work table by the states of `WorkRow::state`.
 -- Most rows have neither an instance nor a time, so each condition tests for null first. That is faster than grouping by state.
 -- $1 tries that make a poison candidate

@@ -1,4 +1,3 @@
--- needs: wh_perspective_events
 -- The unprocessed projection items, with the columns that counts.sql reads.
 WITH unprocessed AS NOT MATERIALIZED (
     SELECT w.instance_id, w.lease_expiry, w.scheduled_for, w.status, w.tries, w.created_at, NULL::text AS coalesce_group

@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- Finds the first outbox row beyond the newest or oldest ones. Message ids are UUIDv7, so the primary key sorts by time.
 -- $1 rows before it  $2 the newest  $3 only if more than this many rows have failed (null: always)
 SELECT edge.message_id

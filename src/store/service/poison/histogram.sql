@@ -1,4 +1,3 @@
--- with: service/work_rows/passing_*.sql
 -- Counts the failed rows of one work table by the attribute in $18. A number becomes text only once for each group.
 -- $18 what to group by  $19 age bucket bounds  $20 group by error texts as well  $21 their length
 SELECT coalesce(row.number::text, row.word) AS key, row.error,

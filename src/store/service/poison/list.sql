@@ -1,4 +1,3 @@
--- with: service/work_rows/passing_*.sql
 -- Lists the poison candidates of one work table: most tries first, then oldest. It can use a partial index on attempts
 -- above 5, because the minimum is known at planning time. Long texts are truncated only for the rows returned.
 -- $18 $19 time and id of the last row shown  $20 tables in which a row with the same tries, time and id is still to come
@@ -11,12 +10,10 @@ SELECT row.source_table, row.tries, row.message_id, row.stream_id, row.message_t
 FROM (
     SELECT p.*
     FROM passing AS p
-    -- where more is asked:
     WHERE $19::uuid IS NULL OR p.tries <= $23::int AND (
               p.tries < $23 OR (p.created_at, p.message_id) > ($18::timestamptz, $19)
               OR (p.created_at, p.message_id) = ($18, $19) AND p.source_table = ANY ($20::text[])
           )
-    -- end
     ORDER BY p.tries DESC, p.created_at, p.message_id
     LIMIT $21
 ) AS row

@@ -1,4 +1,3 @@
--- with: service/work_rows/passing_*.sql
 -- Lists the poison candidates of one work table, newest or oldest first. Long texts are truncated only for the rows
 -- returned.
 -- $18 $19 time and id of the last row shown  $20 tables in which a row with the same time and id is still to come

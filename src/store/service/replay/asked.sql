@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Resolves dead letter or message ids to messages, with every source table from which the same work can run. This CTE
 -- is prepended to statements that name it in their `with:` header, and is planned with them. The source tables are
 -- listed because the index on (source_table, source_id, ..) starts with that column.

@@ -1,4 +1,3 @@
--- needs: wh_message_associations, wh_service_config, wh_service_instances, wh_dead_letters
 -- Which of these dead letters are of a type, or a perspective, that this service has registered.
 -- $1 dead letters
 SELECT d.dead_letter_id AS id

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/replay/asked.sql
 -- Reads all dead letters of the requested messages. With an index they are looked up one by one, because a join would
 -- scan the table for a few thousand ids. Without one, the scan is unavoidable. Error texts are large and rarely needed,
 -- so error_texts.sql reads them separately.

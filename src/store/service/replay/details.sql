@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, wh_outbox, wh_inbox, wh_perspective_events, wh_event_store, wh_message_deduplication, wh_perspective_cursors
--- with: service/replay/records*.sql
 -- Reads the facts needed to judge a replay, one row per dead letter. `observation_count` is unqualified, so that it
 -- falls back to the null in "absent" where an era lacks it. OFFSET keeps the planner from choosing joins that scan whole
 -- tables for a few thousand rows.
@@ -93,7 +91,7 @@ CROSS JOIN LATERAL (
 ) AS body
 LEFT JOIN LATERAL (
     SELECT i.before, i.after -> 'followers' AS followers
-    FROM items AS i
+    FROM recorded_items AS i
     WHERE i.operation_id = asked.operation_id AND i.ordinal = asked.ordinal
     OFFSET 0
 ) AS image ON true

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, wh_service_instances, wh_message_deduplication, wh_event_store
--- with: service/replay/records*.sql
 -- Reads evidence of which service owns each dead letter (facts §0). A projection item's envelope names its event.
 -- $1 dead letters
 SELECT
@@ -32,11 +30,11 @@ LEFT JOIN LATERAL (
     FROM (
         -- OFFSET keeps the planner from beginning with the operations, whose items may be very many.
         SELECT i.operation_id, i.ordinal
-        FROM items AS i
+        FROM recorded_items AS i
         WHERE i.dead_letter_id = d.dead_letter_id AND i.result = 'done' AND i.before IS NOT NULL
         OFFSET 0
     ) AS i
-    JOIN operations AS o ON o.operation_id = i.operation_id
+    JOIN recorded_operations AS o ON o.operation_id = i.operation_id
     WHERE o.action = 'promote'
     ORDER BY i.operation_id DESC
     LIMIT 1

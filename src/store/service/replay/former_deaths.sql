@@ -1,4 +1,3 @@
--- needs: whizbang_operator, wh_dead_letters
 -- Reads from our before-images the dead letters that we replayed and the service has since deleted (facts §6.11).
 -- $1 messages  $2 service  $3 length of the error text
 SELECT i.message_id, i.before ->> 'source_table' AS source_table, i.before ->> 'generation' AS generation,

@@ -1,4 +1,3 @@
--- needs: wh_inbox, wh_event_store
 -- Checks whether inbox messages of these types are events. Types are not indexed, so it samples the newest rows and
 -- events. Rows put back by the service's own recovery are left out, because they have lost `is_event` (facts §6.1).
 -- $1 message types  $2 size of each sample

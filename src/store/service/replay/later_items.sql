@@ -1,4 +1,3 @@
--- needs: wh_perspective_events, wh_dead_letters
 -- For each dead projection item, checks whether a later item is waiting or being processed by a live instance.
 -- $1 dead letters  $2 their events  $3 instances that are alive  $4 events are ordered by version rather than by id
 SELECT

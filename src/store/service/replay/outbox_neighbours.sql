@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_dead_letters, wh_event_store
 -- Finds the waiting rows around outbox messages in their streams, and whether later events are still waiting. All
 -- streams are read together, because each query scans the table if idx_outbox_stream_run is missing. Rows awaiting
 -- coalescing are not in that index, but they are scheduled, so idx_outbox_scheduled_for finds them. A UUID's version

@@ -1,4 +1,3 @@
--- needs: wh_service_instances, wh_message_deduplication, wh_event_store
 -- Finds traces of these dead letters in another service. Unqualified names refer to that service's schema.
 -- $1 dead letters  $2 who moved each  $3 its message, in the inbox  $4 its event
 SELECT

@@ -1,4 +1,3 @@
--- with: service/rerun/of_*.sql
 -- Reads what the service knows about each message and its stream (facts §1.17, §1.18, §1.20). Scalar subqueries and
 -- OFFSET keep the planner from scanning whole tables for a few thousand messages.
 SELECT

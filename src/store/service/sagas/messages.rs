@@ -9,8 +9,29 @@ use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
+
+queries! {
+    // The newest events of streams.
+    // $1 streams  $2 limit
+    EVENTS = ["
+        SELECT e.event_id, e.stream_id, e.event_type::text AS event_type, e.version::bigint AS version, e.created_at
+          FROM wh_event_store AS e
+         WHERE e.stream_id = ANY ($1)
+         ORDER BY e.created_at DESC, e.event_id DESC
+         LIMIT $2"];
+
+    // The newest events of these streams that have a given value at a metadata path.
+    // $1 streams  $2 limit  $3 path, outermost key first  $4 value
+    EVENTS_WITH = ["
+        SELECT e.event_id, e.stream_id, e.event_type::text AS event_type, e.version::bigint AS version, e.created_at
+          FROM events AS e
+         WHERE e.stream_id = ANY ($1) AND e.metadata #>> $3 = $4
+         ORDER BY e.created_at DESC, e.event_id DESC
+         LIMIT $2"];
+}
 
 /// The maximum number of messages, and of events, shown per saga.
 const MOST: i64 = 500;
@@ -71,10 +92,10 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result
         found.left_out.push(format!("work rows and dead letters beyond the first {MOST}"));
     }
     if tx.capabilities().table("wh_event_store") {
-        let of = |sql: &'static str| statement(sql).bind(streams).bind(MOST + 1);
+        let of = |sql: Query| statement(sql).bind(streams).bind(MOST + 1);
         let events = match path {
-            None => of(sql!("service/sagas/events.sql")),
-            Some(path) => of(sql!("service/sagas/events_with.sql")).bind(path).bind(saga.saga_id.clone()),
+            None => of(EVENTS),
+            Some(path) => of(EVENTS_WITH).bind(path).bind(saga.saga_id.clone()),
         };
         found.events = tx.rows("look at the events of the saga", events).await?;
         if found.events.len() as i64 > MOST {

@@ -1,4 +1,3 @@
--- needs: wh_event_store, wh_event_body
 -- Stored events with their bodies. A body comes from the body table or, while the service is still migrating bodies,
 -- from the event itself.
 SELECT e.event_id, e.stream_id, e.event_type, e.version, e.created_at, e.scope, e.commit_sequence, e.flags,

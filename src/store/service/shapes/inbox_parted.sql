@@ -1,4 +1,3 @@
--- needs: wh_inbox, wh_inbox_state
 -- The rows of a split inbox with their state. A row without state counts as never tried. The planner drops the join
 -- where no state is read.
 SELECT w.message_id, w.stream_id, w.received_at, w.handler_name, w.message_type, w.event_data, w.metadata, w.scope,

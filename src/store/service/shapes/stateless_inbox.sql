@@ -1,4 +1,3 @@
--- needs: wh_inbox, wh_inbox_state
 -- Inbox rows without state, which are never claimed (facts §1.3). They count as never tried, so the planner drops this
 -- branch if a filter requires tries.
 SELECT w.message_id, w.stream_id, w.received_at, w.handler_name, w.message_type, w.event_data, w.metadata, w.scope,

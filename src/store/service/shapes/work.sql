@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_perspective_events
 -- The union of the three work tables, for queries that treat them alike. The planner still uses each table's indexes.
 SELECT 'outbox' AS name, w.message_id AS id, w.stream_id, w.status, w.attempts, w.error, w.instance_id, w.lease_expiry,
        w.scheduled_for, w.processed_at

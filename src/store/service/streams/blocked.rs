@@ -16,9 +16,22 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, Result};
 use crate::store::postgres::ahead::IN_TIME;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::depth::Cut;
 use crate::store::postgres::read::{Decoded, ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    // Checks which tables are too large to scan cheaply.
+    LARGE_TABLES = ["
+        SELECT pg_relation_size('wh_outbox') > 2000 * current_setting('block_size')::bigint AS outbox,
+               pg_relation_size('wh_inbox') > 2000 * current_setting('block_size')::bigint AS inbox"];
+
+    BLOCKED_OUTBOX = [sql!("service/streams/blocked_outbox.sql")];
+    BLOCKED_INBOX = [sql!("service/streams/blocked_inbox.sql")];
+    BLOCKED_PERSPECTIVE = [sql!("service/streams/blocked_perspective.sql")];
+    OUTBOX_FOLLOWERS = [sql!("service/streams/outbox_followers.sql")];
+    PERSPECTIVE_FOLLOWERS = [sql!("service/streams/perspective_followers.sql")];
+}
 
 #[derive(Clone, Debug, Default)]
 pub struct BlockedFilter {
@@ -134,8 +147,8 @@ async fn large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
 }
 
 /// Asks which tables are too large for [`blocked`] to scan by default.
-pub fn ask_large_tables() -> Inline {
-    Inline::new(sql!("service/streams/large_tables.sql"))
+pub fn ask_large_tables() -> Statement {
+    statement(LARGE_TABLES)
 }
 
 /// Lists up to `limit` blocked and stalled lanes, longest waiting first, with totals. A search that exceeds its own
@@ -160,7 +173,7 @@ pub async fn blocked(
         tables.map(|table| Search { table, filter, after, around, limit, cut: cut(table) }).collect();
     // Put the quick searches first in the batch, because the time limit applies to everything after it.
     let (thorough, quick): (Vec<_>, Vec<_>) = searches.iter().partition(|search| search.is_thorough(&large));
-    let limited = Inline::limit(filter.scan_limit.unwrap_or(IN_TIME));
+    let limited = Statement::limit(filter.scan_limit.unwrap_or(IN_TIME));
     let quick = quick.into_iter().map(|search| search.ask(false)).chain([limited]);
     tx.foresee(quick.chain(thorough.into_iter().map(|search| search.ask(true))).collect()).await;
     let mut found = BlockedLanes::default();
@@ -278,42 +291,39 @@ impl Search<'_> {
         }
     }
 
-    fn ask(&self, thorough: bool) -> Inline {
+    fn ask(&self, thorough: bool) -> Statement {
         let sql = match self.table {
-            WorkTable::Outbox => sql!("service/streams/blocked_outbox.sql"),
-            WorkTable::Inbox => sql!("service/streams/blocked_inbox.sql"),
-            WorkTable::Perspective => sql!("service/streams/blocked_perspective.sql"),
+            WorkTable::Outbox => BLOCKED_OUTBOX,
+            WorkTable::Inbox => BLOCKED_INBOX,
+            WorkTable::Perspective => BLOCKED_PERSPECTIVE,
         };
-        let find = Inline::new(sql).int(i32::try_from(self.limit).unwrap_or(i32::MAX));
-        let find = match self.after {
-            Some((Place { since, table, stream, perspective, head }, included)) => {
-                let find = find.time(*since).typed(table).id(*stream).typed(perspective);
-                find.id(*head).flag(included)
-            }
-            None => find.nulls(5).flag(false),
-        };
-        let find = match &self.filter.streams {
-            Some(streams) => find.ids(streams),
-            None => find.nulls(1),
-        };
-        let find = find.flag(thorough).up_to(self.cut);
+        let after = self.after.map(|(place, _)| place);
+        let find = statement(sql)
+            .bind(i32::try_from(self.limit).unwrap_or(i32::MAX))
+            .bind(after.map(|place| place.since))
+            .bind(after.map(|place| place.table.clone()))
+            .bind(after.map(|place| place.stream))
+            .bind(after.map(|place| place.perspective.clone()))
+            .bind(after.map(|place| place.head))
+            .bind(self.after.is_some_and(|(_, included)| included))
+            .bind(self.filter.streams.clone())
+            .bind(thorough)
+            .up_to(self.cut);
         match self.table {
-            WorkTable::Outbox => find.flag(self.filter.stalled).flag(self.around.grouped_rows_block),
+            WorkTable::Outbox => find.bind(self.filter.stalled).bind(self.around.grouped_rows_block),
             WorkTable::Inbox => {
                 let streamless_claim_limit = self.around.streamless_claim_limit();
-                let find = find.flag(streamless_claim_limit.is_some());
-                let find = match streamless_claim_limit.flatten().and_then(|rank| i32::try_from(rank).ok()) {
-                    Some(rank) => find.int(rank),
-                    None => find.nulls(1),
-                };
-                find.int(self.around.claiming()).flag(!self.around.split_inbox)
+                let find = find.bind(streamless_claim_limit.is_some());
+                let find =
+                    find.bind(streamless_claim_limit.flatten().and_then(|rank| i32::try_from(rank).ok()));
+                find.bind(self.around.claiming()).bind(!self.around.split_inbox)
             }
             WorkTable::Perspective => find
-                .flag(self.filter.stalled)
-                .ids(&self.around.instances_needing_no_operator())
-                .flag(self.filter.working)
-                .flag(self.around.any_instance_alive())
-                .flag(self.around.perspective_partitions),
+                .bind(self.filter.stalled)
+                .bind(self.around.instances_needing_no_operator())
+                .bind(self.filter.working)
+                .bind(self.around.any_instance_alive())
+                .bind(self.around.perspective_partitions),
         }
     }
 }
@@ -348,14 +358,14 @@ struct Followers {
 const FOLLOWED: [WorkTable; 2] = [WorkTable::Outbox, WorkTable::Perspective];
 
 /// Asks for the rows behind a table's heads. Returns `None` if no head there has a stream.
-fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Place>) -> Option<Inline> {
+fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Place>) -> Option<Statement> {
     let heads = places.into_iter().filter(|place| place.table == table.wh_name() && !place.stream.is_nil());
     let heads: Vec<Uuid> = heads.map(|place| place.head).collect();
     let sql = match table {
-        WorkTable::Outbox => sql!("service/streams/outbox_followers.sql"),
-        _ => sql!("service/streams/perspective_followers.sql"),
+        WorkTable::Outbox => OUTBOX_FOLLOWERS,
+        _ => PERSPECTIVE_FOLLOWERS,
     };
-    (!heads.is_empty()).then(|| Inline::new(sql).ids(&heads))
+    (!heads.is_empty()).then(|| statement(sql).bind(&heads))
 }
 
 /// Counts the rows behind blocking heads. Outbox rows are counted only if an index covers them or the user asked.

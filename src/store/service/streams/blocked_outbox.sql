@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- Lists blocked or stalled outbox streams, longest waiting first, with totals and the first stream ids. The head is the
 -- earliest row scheduled for later (facts §4), or else the earliest that will never move by itself. A row without a
 -- stream blocks nothing and is listed on its own. Without $9, idx_outbox_scheduled_for covers the search.
@@ -16,7 +15,7 @@ WITH waiting AS MATERIALIZED (
         SELECT w.stream_id, w.message_id, w.created_at, w.coalesce_group IS NOT NULL AS grouped,
                $9 AND coalesce(w.scheduled_for, w.created_at) < now() - interval '5 minutes' AS overdue,
                coalesce(w.scheduled_for > now(), false) AS later, coalesce(w.scheduled_for = 'infinity', false) AS parked
-        FROM outbox_rows AS w
+        FROM outbox_part AS w
         WHERE (w.scheduled_for > now()
                OR ($9 AND (w.instance_id IS NOT NULL AND w.lease_expiry IS NULL OR w.coalesce_group IS NOT NULL)))
           AND w.processed_at IS NULL AND ($8::uuid[] IS NULL OR w.stream_id = ANY ($8))

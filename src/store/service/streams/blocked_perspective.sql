@@ -1,4 +1,3 @@
--- needs: wh_perspective_events, wh_active_streams, wh_event_store, wh_perspective_cursors, wh_service_instances
 -- Lists blocked or stalled projections, longest waiting first, with totals and the first stream ids. The head of each
 -- stream and perspective is the earliest blocking item, or else the earliest that will never move by itself, or else
 -- the earliest waiting for its cursor (facts §4).

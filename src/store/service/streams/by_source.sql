@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Finds the stream of a message that exists only as a dead letter.
 -- $1 message id
 SELECT d.source_table, d.stream_id, d.source_id AS message_id, d.dead_letter_id,

@@ -1,4 +1,3 @@
--- needs: wh_active_streams, wh_inbox
 -- What is known of a stream apart from its rows; sent together with its lanes.
 -- $1 stream
 SELECT

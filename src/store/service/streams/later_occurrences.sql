@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- How many later occurrences of a schedule wait in the stream.
 -- $1 stream  $2 schedule (as text)  $3 created_at of the head
 SELECT count(*) AS later

@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_inbox
 -- Finds outbox and inbox rows with these values in metadata, scope or body. This is a scan, because documents are not
 -- indexed.
 -- $1 [{path, value}]  $2 limit  $3 stream (null: any)

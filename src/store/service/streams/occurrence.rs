@@ -11,6 +11,11 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    OCCURRENCE = [sql!("service/streams/occurrence.sql")], needs: ["wh_schedules", "wh_schedule_runs"];
+    LATER_OCCURRENCES = [sql!("service/streams/later_occurrences.sql")];
+}
+
 /// Finds the earliest parked at-most-once occurrence in the outbox.
 fn occurrence(lanes: &mut [LaneFacts]) -> Option<&mut RowFacts> {
     let outbox = lanes.iter_mut().find(|facts| facts.lane.table == WorkTable::Outbox)?;
@@ -35,9 +40,7 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
         return Ok(());
     }
     let Some(facts) = occurrence(lanes) else { return Ok(()) };
-    let find = statement(sql!("service/streams/occurrence.sql"))
-        .bind(facts.row.at_most_once.clone())
-        .bind(facts.row.message_id);
+    let find = statement(OCCURRENCE).bind(facts.row.at_most_once.clone()).bind(facts.row.message_id);
     let found: OccurrenceRow = tx.row("look at the schedule", find).await?;
     facts.occurrence = Some(Occurrence {
         schedule_key: found.schedule_key,
@@ -57,7 +60,7 @@ struct LaterCount {
 /// Counts the occurrences waiting behind an at-most-once occurrence. Run this last, because it may time out.
 pub(super) async fn count_later(tx: &mut ReadTx<'_>, stream: Uuid, lanes: &mut [LaneFacts]) -> Result<()> {
     let Some(facts) = occurrence(lanes) else { return Ok(()) };
-    let count = statement(sql!("service/streams/later_occurrences.sql"))
+    let count = statement(LATER_OCCURRENCES)
         .bind(stream)
         .bind(facts.row.at_most_once.clone())
         .bind(facts.row.created_at);

@@ -9,6 +9,12 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    OLDEST_OUTBOX = [sql!("service/streams/oldest_outbox.sql")];
+    OLDEST_INBOX = [sql!("service/streams/oldest_inbox.sql")];
+    OLDEST_PERSPECTIVE = [sql!("service/streams/oldest_perspective.sql")];
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, FromRow)]
 pub struct Waiting {
     pub since: Instant,
@@ -20,9 +26,9 @@ pub async fn oldest(tx: &mut ReadTx<'_>, tables: &[WorkTable]) -> Result<Option<
     let mut found: Vec<Waiting> = Vec::new();
     for table in WorkTable::ALL.into_iter().filter(|table| tables.is_empty() || tables.contains(table)) {
         let sql = match table {
-            WorkTable::Outbox => sql!("service/streams/oldest_outbox.sql"),
-            WorkTable::Inbox => sql!("service/streams/oldest_inbox.sql"),
-            WorkTable::Perspective => sql!("service/streams/oldest_perspective.sql"),
+            WorkTable::Outbox => OLDEST_OUTBOX,
+            WorkTable::Inbox => OLDEST_INBOX,
+            WorkTable::Perspective => OLDEST_PERSPECTIVE,
         };
         found.extend(tx.rows::<Waiting>("find the oldest message that waits", statement(sql)).await?);
     }

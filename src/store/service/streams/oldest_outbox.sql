@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- The outbox message that has waited longest although it can run.
 -- Rows without a lease and rows with an expired one are searched apart, because each has an index of its own.
 WITH ready AS NOT MATERIALIZED (

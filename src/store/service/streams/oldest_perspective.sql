@@ -1,4 +1,3 @@
--- needs: wh_perspective_events
 -- The item of a projection that has waited longest although it can run.
 SELECT w.event_work_id AS message_id, w.created_at AS since
 FROM perspective_rows AS w

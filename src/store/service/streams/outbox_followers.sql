@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- Counts the waiting rows behind outbox heads. Heads without followers are omitted.
 -- $1 heads
 SELECT h.message_id, count(*) AS followers, min(w.created_at) AS oldest_follower_at

@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
 -- scan and needs a time limit. Rows waiting to be grouped are never followers. They block if $4 is set, and otherwise

@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- The outbox rows of a stream that wait for a later time: the ones that block (facts §4), and those that wait to be
 -- grouped, which block only where $3 says so (facts §6.16). idx_outbox_scheduled_for finds them in every era, so this
 -- answers at once where idx_outbox_stream_run is missing and outbox_lane.sql would have to scan.

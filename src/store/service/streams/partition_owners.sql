@@ -1,4 +1,3 @@
--- needs: wh_partition_ownership, wh_settings, wh_outbox, wh_inbox_state, wh_perspective_events
 -- Finds the owners of these rows' partitions, if the service uses the ownership map (facts §4). A partition missing
 -- from the map has no owner.
 -- $1 ids

@@ -1,4 +1,3 @@
--- needs: wh_perspective_events
 -- Counts the waiting items behind projection heads. Heads without followers are omitted.
 -- $1 heads
 SELECT h.event_work_id AS message_id, count(*) AS followers, min(w.created_at) AS oldest_follower_at

@@ -1,4 +1,3 @@
--- needs: wh_perspective_events
 -- Reads a stream's items for each perspective, in event order (facts §4). "before" counts the earlier blocking items.
 -- An item with a valid lease or a future schedule blocks, even if it is finished.
 -- $1 stream  $2 maximum ids of each kind

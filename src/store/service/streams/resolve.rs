@@ -7,6 +7,11 @@ use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    RESOLVE = [sql!("service/streams/resolve.sql")];
+    BY_SOURCE = [sql!("service/streams/by_source.sql")], needs: ["wh_dead_letters"];
+}
+
 #[derive(Clone, Debug, Default, FromRow)]
 pub struct Resolved {
     pub is_stream: bool,
@@ -41,10 +46,9 @@ struct DeadLetterRow {
 /// dead letters.
 pub async fn resolve(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Resolved> {
     let dead_letters = tx.capabilities().dead_letters();
-    let mut resolved: Resolved =
-        tx.row("find the stream", statement(sql!("service/streams/resolve.sql")).bind(id)).await?;
+    let mut resolved: Resolved = tx.row("find the stream", statement(RESOLVE).bind(id)).await?;
     if dead_letters && !resolved.is_stream && resolved.source_table.is_none() {
-        let by_source = statement(sql!("service/streams/by_source.sql")).bind(id);
+        let by_source = statement(BY_SOURCE).bind(id);
         if let Some(found) = tx.optional::<DeadLetterRow>("find the stream", by_source).await? {
             resolved.source_table = Some(found.source_table);
             resolved.stream_id = found.stream_id;

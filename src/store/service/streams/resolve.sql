@@ -1,4 +1,3 @@
--- needs: wh_active_streams, wh_event_store, wh_inbox, wh_outbox, wh_perspective_events
 -- Resolves a stream, message or dead letter id to a stream, using only primary keys and stream indexes.
 -- $1 id
 SELECT

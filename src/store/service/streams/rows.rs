@@ -12,8 +12,29 @@ use crate::domain::diagnosis::{Cursor, EventState, Owner, ParkedBy, RowFacts};
 use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{Decoded, ReadTx, read_ids, read_keyed};
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    ROWS_OUTBOX = [sql!("service/streams/rows_outbox.sql")];
+    ROWS_INBOX = [sql!("service/streams/rows_inbox.sql")];
+    ROWS_PERSPECTIVE = [sql!("service/streams/rows_perspective.sql")];
+
+    // Which of these ids are in more than one work table: a command about such a row has to name its table.
+    // $1 ids
+    IN_SEVERAL_TABLES = ["
+        SELECT asked.id
+        FROM unnest($1::uuid[]) AS asked (id)
+        WHERE (EXISTS (SELECT FROM outbox_rows AS o WHERE o.message_id = asked.id))::int
+            + (EXISTS (SELECT FROM inbox_rows AS i WHERE i.message_id = asked.id))::int
+            + (EXISTS (SELECT FROM perspective_rows AS p WHERE p.event_work_id = asked.id))::int > 1"];
+
+    ROWS_OF_ANY_TABLE = [
+        "(", sql!("service/streams/rows_outbox.sql"),
+        ") UNION ALL (", sql!("service/streams/rows_inbox.sql"),
+        ") UNION ALL (", sql!("service/streams/rows_perspective.sql"), ")"
+    ];
+}
 
 /// Reads work rows with their owner, event, cursor and, if our record is readable, the operation that scheduled them.
 ///
@@ -56,24 +77,16 @@ pub async fn surrounded(
 }
 
 /// The queries behind [`surrounded`], for batching.
-pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTable>) -> [Inline; 5] {
+pub(super) fn ask_surrounded(tx: &ReadTx<'_>, ids: &[Uuid], table: Option<WorkTable>) -> [Statement; 5] {
     let sql = match table {
-        Some(WorkTable::Outbox) => sql!("service/streams/rows_outbox.sql"),
-        Some(WorkTable::Inbox) => sql!("service/streams/rows_inbox.sql"),
-        Some(WorkTable::Perspective) => sql!("service/streams/rows_perspective.sql"),
-        None => concat!(
-            "(",
-            sql!("service/streams/rows_outbox.sql"),
-            ") UNION ALL (",
-            sql!("service/streams/rows_inbox.sql"),
-            ") UNION ALL (",
-            sql!("service/streams/rows_perspective.sql"),
-            ")"
-        ),
+        Some(WorkTable::Outbox) => ROWS_OUTBOX,
+        Some(WorkTable::Inbox) => ROWS_INBOX,
+        Some(WorkTable::Perspective) => ROWS_PERSPECTIVE,
+        None => ROWS_OF_ANY_TABLE,
     };
-    let several = Inline::new(sql!("service/streams/in_several_tables.sql")).ids(ids);
+    let several = statement(IN_SEVERAL_TABLES).bind(ids);
     let changed = parks::ask_changed(tx, ids);
-    [Inline::new(sql).ids(ids), several, changed, hindrances::held(tx, ids), hindrances::owners(tx, ids)]
+    [statement(sql).bind(ids), several, changed, hindrances::held(tx, ids), hindrances::owners(tx, ids)]
 }
 
 /// Returns the table if all names are the same.

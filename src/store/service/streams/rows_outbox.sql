@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_active_streams
 -- Reads outbox rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
 -- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
 -- $1 ids

@@ -1,4 +1,3 @@
--- needs: wh_perspective_events, wh_active_streams, wh_event_store, wh_perspective_cursors
 -- Reads projection rows by id, with their context. The three rows_*.sql files return the same columns, so they can be
 -- combined. Sessions come from the function behind pg_stat_activity, because the view has joins that we do not need.
 -- A schema without commit sequences waits for none, so "absent" counts its events as stamped.

@@ -6,7 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::super::dead_letters::{self, Ids};
-use super::super::filters::{self, FilterContext, on_dead_letters};
+use super::super::filters::{self, FilterContext};
 use super::super::judged::Admitted;
 use super::super::work_rows::RowKey;
 use super::rows::surrounded;
@@ -17,9 +17,29 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
 use crate::error::Result;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{Decoded, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::fragments::PASSING;
 use crate::store::service::parts::{self, Part};
+
+queries! {
+    TIMELINE_INBOX = [sql!("service/streams/timeline_inbox.sql")];
+    TIMELINE_OUTBOX = [sql!("service/streams/timeline_outbox.sql")];
+    TIMELINE_PERSPECTIVE = [sql!("service/streams/timeline_perspective.sql")];
+    TIMELINE_DEAD_LETTERS = [sql!("service/streams/timeline_dead_letters.sql")], needs: ["wh_dead_letters"];
+    MATCHING_MESSAGES = [sql!("service/streams/matching_messages.sql")];
+    MATCHING_EVENTS = [sql!("service/streams/matching_events.sql")];
+
+    // The messages of dead letters, with their streams.
+    // $18 limit
+    MATCHING_DEAD_LETTERS = [PASSING, "
+        SELECT d.source_id AS message_id, d.stream_id
+        FROM passing AS d
+        WHERE d.stream_id IS NOT NULL
+        LIMIT $18"],
+        needs: ["wh_dead_letters"];
+}
 
 /// The sort key of an entry: stream by stream, table by table, in each table's own order.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,7 +118,7 @@ pub async fn timeline(
     after: Option<(&EntryKey, bool)>,
     limit: i64,
 ) -> Result<Vec<Entry>> {
-    let bind = |sql: &'static str| -> Statement {
+    let bind = |sql: Query| -> Statement {
         statement(sql)
             .bind(streams.to_vec())
             .bind(messages.map(<[Uuid]>::to_vec))
@@ -111,18 +131,15 @@ pub async fn timeline(
             .bind(after.map(|(key, _)| key.dead_letter_id))
             .bind(after.is_some_and(|(_, inclusive)| inclusive))
     };
-    let inbox = sql!("service/streams/timeline_inbox.sql");
+    let inbox = TIMELINE_INBOX;
     let only_indexed = tx.capabilities().outbox_stream_index() && parts::bound(tx, Part::Outbox).is_some();
     if only_indexed {
         parts::leave_out(tx, "outbox messages that are published, or wait to be grouped,");
     }
-    let mut statements = vec![
-        bind(sql!("service/streams/timeline_outbox.sql")).bind(only_indexed),
-        bind(inbox),
-        bind(sql!("service/streams/timeline_perspective.sql")),
-    ];
+    let mut statements =
+        vec![bind(TIMELINE_OUTBOX).bind(only_indexed), bind(inbox), bind(TIMELINE_PERSPECTIVE)];
     if tx.capabilities().dead_letters() {
-        statements.push(bind(sql!("service/streams/timeline_dead_letters.sql")));
+        statements.push(bind(TIMELINE_DEAD_LETTERS));
     }
     let mut placed: Vec<PositionRow> = Vec::new();
     for statement in statements {
@@ -193,9 +210,9 @@ pub async fn matching(
 ) -> Result<Matches> {
     // Fetch one extra row to learn whether there are more.
     let search = |sql| statement(sql).bind(filters::conditions(clauses)).bind(limit + 1).bind(stream);
-    let mut searches = vec![search(sql!("service/streams/matching_messages.sql"))];
+    let mut searches = vec![search(MATCHING_MESSAGES)];
     if tx.capabilities().table("wh_event_store") {
-        searches.push(search(sql!("service/streams/matching_events.sql")));
+        searches.push(search(MATCHING_EVENTS));
     }
     if tx.capabilities().dead_letters() {
         let messages = MessageFilter {
@@ -204,7 +221,7 @@ pub async fn matching(
             ..MessageFilter::default()
         };
         let filter = DeadLetterFilter { messages, ..DeadLetterFilter::default() };
-        let sql = on_dead_letters!("service/streams/matching_dead_letters.sql");
+        let sql = MATCHING_DEAD_LETTERS;
         let search =
             filters::dead_letters(sql, &filter, &Admitted::ANY, FilterContext::by(tx)).bind(limit + 1);
         searches.push(search);

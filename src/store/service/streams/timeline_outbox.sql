@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- The outbox rows of streams in order; "before" counts the rows that block one (see outbox_lane.sql).
 -- $1 streams  $2 ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time  $8 id
 -- $9 dead letter  $10 inclusive  $11 only the rows that idx_outbox_stream_run finds

@@ -1,4 +1,3 @@
--- needs: wh_perspective_events
 -- The projection items of streams in the order of their events; "before" as in perspective_lanes.sql.
 -- $1 streams  $2 ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time  $8 id
 -- $9 dead letter  $10 inclusive

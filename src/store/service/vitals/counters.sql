@@ -1,4 +1,3 @@
--- needs: wh_outbox
 -- Reads each table's cumulative inserts and deletes from the server's statistics, without touching rows. The counts lag
 -- by about a second and restart when the statistics are reset.
 -- $1 schema of the work tables  $2 schema of the dead letters

@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_perspective_events
 -- Reads work rows by id from all three tables.
 -- $1 ids
 SELECT

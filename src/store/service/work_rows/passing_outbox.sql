@@ -1,6 +1,4 @@
--- needs: wh_outbox
--- The unprocessed outbox rows that pass a filter. This CTE is prepended to statements that name it in their `with:`
--- header, and is planned with them.
+-- The unprocessed outbox rows that pass a filter. It is planned with the query that follows.
 -- $1 failure reasons  $2 message types (LIKE)  $3 destinations (LIKE)  $4 perspectives (LIKE)  $5 streams
 -- $6 error contains (LIKE)  $7 error matches (regular expressions)  $8 minimum $9 maximum attempts  $10 never attempted
 -- $11 older than  $12 newer than  $13 [{path, value}] in metadata, scope or body
@@ -12,10 +10,9 @@ WITH passing AS NOT MATERIALIZED (
            NULL::int AS failures, w.error, w.failure_reason, w.instance_id, w.lease_expiry, w.scheduled_for,
            w.created_at, w.processed_at, w.partition_number, w.coalesce_group,
            w.metadata, w.attempts AS tries, w.scope ->> 't' AS tenant, false AS state_missing
-    FROM outbox_rows AS w
+    FROM outbox_part AS w
     WHERE w.processed_at IS NULL
       AND ($8::int IS NULL OR w.attempts >= $8)
-    -- where more is asked:
       AND ($1::int[] IS NULL OR w.failure_reason = ANY ($1))
       AND ($2::text[] IS NULL OR w.message_type LIKE ANY ($2))
       AND ($3::text[] IS NULL OR w.destination LIKE ANY ($3))
@@ -42,5 +39,4 @@ WITH passing AS NOT MATERIALIZED (
           OR (concat(md5(left(w.error, 4000)), ' ', w.failure_reason, ' ', w.attempts, ' ', w.message_type) = ANY ($17))
           <> (concat(md5(left(w.error, 4000)), ' ', w.failure_reason, ' ', w.attempts, ' ', w.message_type, ' ',
                      'wh_outbox', ' ', w.message_id) = ANY ($17)))
-    -- end
 )

@@ -1,6 +1,4 @@
--- needs: wh_perspective_events
--- The unprocessed perspective events that pass a filter. This CTE is prepended to statements that name it in their
--- `with:` header, and is planned with them.
+-- The unprocessed perspective events that pass a filter. It is planned with the query that follows.
 --
 -- The perspective stands in for the message type.
 -- Metadata and body come from the event, which the planner skips unless they are needed.
@@ -20,7 +18,6 @@ WITH passing AS NOT MATERIALIZED (
     LEFT JOIN events AS e ON e.event_id = w.event_id
     WHERE w.processed_at IS NULL
       AND ($8::int IS NULL OR w.tries >= $8)
-    -- where more is asked:
       AND ($1::int[] IS NULL OR w.failure_reason = ANY ($1))
       AND ($2::text[] IS NULL OR w.perspective_name LIKE ANY ($2))
       AND $3::text[] IS NULL
@@ -47,5 +44,4 @@ WITH passing AS NOT MATERIALIZED (
           OR (concat(md5(left(w.error, 4000)), ' ', w.failure_reason, ' ', w.tries, ' ', w.perspective_name) = ANY ($17))
           <> (concat(md5(left(w.error, 4000)), ' ', w.failure_reason, ' ', w.tries, ' ', w.perspective_name, ' ',
                      'wh_perspective_events', ' ', w.event_work_id) = ANY ($17)))
-    -- end
 )

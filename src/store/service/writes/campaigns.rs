@@ -6,6 +6,13 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    // Has the service release the dead letters held for an error, and returns their number.
+    // $1 fingerprint  $2 seconds over which it spreads them
+    RELEASE = ["SELECT release_held_dead_letter_cohort($1::varchar, $2::int)::bigint AS released"],
+        needs: ["function release_held_dead_letter_cohort"];
+}
+
 #[derive(FromRow)]
 struct ReleasedCount {
     released: i64,
@@ -16,8 +23,7 @@ struct ReleasedCount {
 /// Fails with conflict (6) unless exactly `expected` are released. Rows that we have not recorded must not change. A
 /// retry item by item would not help, because each call releases them all.
 pub async fn release(tx: &mut AuditedTx<'_>, fingerprint: &str, stagger: i32, expected: usize) -> Result<()> {
-    let release =
-        statement(sql!("service/writes/campaigns/release.sql")).bind(fingerprint.to_owned()).bind(stagger);
+    let release = statement(RELEASE).bind(fingerprint.to_owned()).bind(stagger);
     let ReleasedCount { released } = tx.row("have the service release the dead letters", release).await?;
     if usize::try_from(released).is_ok_and(|released| released == expected) {
         return Ok(());

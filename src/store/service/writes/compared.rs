@@ -14,9 +14,17 @@ use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::Statement;
-use crate::store::service::columns::{TableSql, is_known};
+use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::columns::is_known;
+
+queries! {
+    DEAD_LETTERS = [sql!("service/writes/compared/dead_letters.sql")], tables: ["wh_dead_letters"];
+    INBOX_SPLIT = [sql!("service/writes/compared/inbox_split.sql")], needs: ["wh_inbox_state"],
+        tables: ["wh_inbox"];
+    ROWS = [sql!("service/writes/compared/rows.sql")],
+        tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
+}
 
 /// How a row differs from its record.
 #[derive(Clone, Debug, FromRow)]
@@ -40,7 +48,7 @@ pub async fn rows(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<ByOrdinal<RowDifference>> {
-    compare(tx, &rows_sql(tx, table), operation, ordinals, Vec::new()).await
+    compare(tx, rows_sql(tx, table), operation, ordinals, Vec::new()).await
 }
 
 /// Compares dead letters with the state in which `operation` left them.
@@ -49,26 +57,24 @@ pub async fn dead_letters(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<ByOrdinal<RowDifference>> {
-    compare(tx, &dead_letters_sql(), operation, ordinals, Vec::new()).await
+    compare(tx, dead_letters_sql(), operation, ordinals, Vec::new()).await
 }
 
-fn dead_letters_sql() -> TableSql {
-    TableSql::on(sql!("service/writes/compared/dead_letters.sql"), "wh_dead_letters")
+fn dead_letters_sql() -> Statement {
+    statement(DEAD_LETTERS).on("wh_dead_letters")
 }
 
-fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> TableSql {
+fn rows_sql(tx: &ReadTx<'_>, table: WorkTable) -> Statement {
     let sql = match table {
-        WorkTable::Inbox if tx.capabilities().split_inbox() => {
-            sql!("service/writes/compared/inbox_split.sql")
-        }
-        _ => sql!("service/writes/compared/rows.sql"),
+        WorkTable::Inbox if tx.capabilities().split_inbox() => INBOX_SPLIT,
+        _ => ROWS,
     };
-    TableSql::on(sql, table.wh_name())
+    statement(sql).on(table.wh_name())
 }
 
 async fn compare(
     tx: &mut ReadTx<'_>,
-    sql: &TableSql,
+    sql: Statement,
     operation: Uuid,
     ordinals: &[i32],
     given: Vec<Value>,
@@ -76,7 +82,7 @@ async fn compare(
     if ordinals.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let compare = sql.statement().bind(operation).bind(ordinals.to_vec()).bind(given);
+    let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(given);
     let rows: Vec<RowDifference> = tx.rows("compare the rows with the record", compare).await?;
     Ok(rows.into_iter().map(|row| (row.ordinal, row)).collect())
 }
@@ -123,7 +129,7 @@ pub async fn check_rows(
         _ => &[table.wh_name()],
     };
     let items = items.into_iter().map(|item| (item.ordinal, item.columns)).collect();
-    check(tx, &sql, tables, operation, items).await
+    check(tx, sql, tables, operation, items).await
 }
 
 /// Fails (1) unless each dead letter equals its before-image plus the assigned values.
@@ -132,12 +138,12 @@ pub async fn check_dead_letters(
     operation: Uuid,
     items: Vec<(i32, Value)>,
 ) -> Result<()> {
-    check(tx, &dead_letters_sql(), &["wh_dead_letters"], operation, items).await
+    check(tx, dead_letters_sql(), &["wh_dead_letters"], operation, items).await
 }
 
 async fn check(
     tx: &mut AuditedTx<'_>,
-    sql: &TableSql,
+    sql: Statement,
     tables: &[&str],
     operation: Uuid,
     items: Vec<(i32, Value)>,
@@ -163,13 +169,18 @@ struct Deviation {
     wrong: String,
 }
 
-/// Runs a query for deviations from the plan, and fails (1) if it finds any.
-pub(super) async fn expect_no_deviations(tx: &mut AuditedTx<'_>, look: Statement) -> Result<()> {
-    let wrong: Vec<Deviation> = tx.rows("look at what came out", look).await?;
-    match wrong.iter().min_by_key(|found| found.id) {
-        None => Ok(()),
-        Some(found) => Err(deviation(&format!("dead letter {}: {}", found.id, found.wrong))),
+/// Runs queries for deviations from the plan, and fails (1) if one finds any.
+pub(super) async fn expect_no_deviations<const N: usize>(
+    tx: &mut AuditedTx<'_>,
+    looks: [Statement; N],
+) -> Result<()> {
+    let doing = "look at what came out";
+    for rows in tx.batch(doing, looks).await? {
+        if let Some(found) = read::<Deviation>(doing, &rows)?.iter().min_by_key(|found| found.id) {
+            return Err(deviation(&format!("dead letter {}: {}", found.id, found.wrong)));
+        }
     }
+    Ok(())
 }
 
 /// The error for a change whose result differs from its plan.

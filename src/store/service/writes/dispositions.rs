@@ -10,7 +10,7 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::rows::Images;
+use super::rows;
 use super::undo::DECIDED;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::printed::command;
@@ -18,8 +18,22 @@ use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    HOLD = [sql!("service/writes/dispositions/hold.sql")], needs: ["wh_dead_letters"];
+    GIVE_UP = [sql!("service/writes/dispositions/give_up.sql")], needs: ["wh_dead_letters"];
+    SCHEDULE = [sql!("service/writes/dispositions/schedule.sql")], needs: ["wh_dead_letters"];
+    DISPOSITIONS_DECIDED = [sql!("service/writes/dispositions/decided.sql"), rows::UPDATE],
+        tables: ["wh_dead_letters"];
+    NOTED = [sql!("service/writes/dispositions/noted.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+    SWEEPABLE = [sql!("service/writes/dispositions/sweepable.sql")], needs: ["wh_dead_letters"];
+    SWEPT = [sql!("service/writes/dispositions/swept.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+    STATE = [sql!("service/writes/dead_letters/state.sql")], needs: ["wh_dead_letters"];
+    DUE_BEFORE_HOLD = [sql!("service/writes/dispositions/due_before_hold.sql")], needs: ["wh_dead_letters"];
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Decision {
@@ -79,22 +93,21 @@ pub async fn decide(
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let call = match decision {
-        Decision::Hold => bind_expected_state(sql!("service/writes/dispositions/hold.sql"), letters),
-        Decision::GiveUp => bind_expected_state(sql!("service/writes/dispositions/give_up.sql"), letters),
-        Decision::Recover => bind_expected_state(sql!("service/writes/dispositions/schedule.sql"), letters)
+        Decision::Hold => bind_expected_state(HOLD, letters),
+        Decision::GiveUp => bind_expected_state(GIVE_UP, letters),
+        Decision::Recover => bind_expected_state(SCHEDULE, letters)
             .bind(letters.iter().map(|(_, next_at)| *next_at).collect::<Vec<_>>()),
     };
     let called: Vec<Uuid> = tx.ids(&format!("call {}", decision.function()), call).await?;
     let follows_message = tx.capabilities().recovery().follows_message;
-    let decided = Images::of(sql!("service/writes/dispositions/decided.sql"), |give| {
-        give.bind(called.clone())
-            .bind(decision.status().as_i32())
-            .bind(disposition.as_i32())
-            .bind(entry.actor.to_owned())
-            .bind(entry.text.to_owned())
-            .bind(follows_message)
-    });
-    let changed = change(tx, "record the decision at the dead letters", &decided).await?;
+    let decided = statement(DISPOSITIONS_DECIDED)
+        .bind(called.clone())
+        .bind(decision.status().as_i32())
+        .bind(disposition.as_i32())
+        .bind(entry.actor.to_owned())
+        .bind(entry.text.to_owned())
+        .bind(follows_message);
+    let changed = change(tx, "record the decision at the dead letters", decided).await?;
     if changed.len() != called.len() {
         let (function, status) = (decision.function(), decision.status());
         let message = format!(
@@ -111,7 +124,7 @@ pub async fn decide(
     Ok(changed)
 }
 
-fn bind_expected_state(sql: &'static str, letters: &[(&DeadLetter, Option<Instant>)]) -> Statement {
+fn bind_expected_state(sql: Query, letters: &[(&DeadLetter, Option<Instant>)]) -> Statement {
     statement(sql)
         .bind(letters.iter().map(|(letter, _)| letter.dead_letter_id).collect::<Vec<_>>())
         .bind(letters.iter().map(|(letter, _)| letter.recovery_status.as_i32()).collect::<Vec<_>>())
@@ -124,10 +137,8 @@ pub async fn note(
     ids: &[Uuid],
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
-    let noted = Images::of(sql!("service/writes/dispositions/noted.sql"), |give| {
-        give.bind(ids.to_vec()).bind(entry.actor.to_owned()).bind(entry.text.to_owned())
-    });
-    change(tx, "add the note", &noted).await
+    let noted = statement(NOTED).bind(ids.to_vec()).bind(entry.actor.to_owned()).bind(entry.text.to_owned());
+    change(tx, "add the note", noted).await
 }
 
 /// The statuses that the service's generation sweep skips. Versions with campaigns also skip held dead letters.
@@ -138,10 +149,7 @@ pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
 
 /// The dead letters among `ids` that the service's sweep for `generation` would take.
 pub async fn sweepable(tx: &mut ReadTx<'_>, ids: &[Uuid], generation: &str) -> Result<BTreeSet<Uuid>> {
-    let look = statement(sql!("service/writes/dispositions/sweepable.sql"))
-        .bind(ids.to_vec())
-        .bind(generation.to_owned())
-        .bind(left_by_sweep(tx));
+    let look = statement(SWEEPABLE).bind(ids.to_vec()).bind(generation.to_owned()).bind(left_by_sweep(tx));
     tx.ids("look at what a sweep would take", look).await
 }
 
@@ -153,21 +161,20 @@ pub async fn sweep(
     entry: Entry<'_>,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let left_alone = left_by_sweep(tx);
-    let swept = Images::of(sql!("service/writes/dispositions/swept.sql"), |give| {
-        give.bind(ids.to_vec())
-            .bind(generation.to_owned())
-            .bind(left_alone.clone())
-            .bind(entry.actor.to_owned())
-            .bind(entry.text.to_owned())
-    });
-    change(tx, "sweep the dead letters", &swept).await
+    let swept = statement(SWEPT)
+        .bind(ids.to_vec())
+        .bind(generation.to_owned())
+        .bind(left_alone.clone())
+        .bind(entry.actor.to_owned())
+        .bind(entry.text.to_owned());
+    change(tx, "sweep the dead letters", swept).await
 }
 
 /// Updates dead letters from `images`, and returns their new states.
 async fn change(
     tx: &mut AuditedTx<'_>,
     doing: &str,
-    images: &Images<'_>,
+    images: Statement,
 ) -> Result<BTreeMap<Uuid, LetterState>> {
     let changed = images.update(tx, doing, "wh_dead_letters", &DECIDED).await?;
     left(tx, &changed).await
@@ -175,8 +182,7 @@ async fn change(
 
 /// Reads the columns of dead letters that operators and recovery change.
 pub(super) async fn left(tx: &mut ReadTx<'_>, ids: &BTreeSet<Uuid>) -> Result<BTreeMap<Uuid, LetterState>> {
-    let look = statement(sql!("service/writes/dead_letters/state.sql"))
-        .bind(ids.iter().copied().collect::<Vec<_>>());
+    let look = statement(STATE).bind(ids.iter().copied().collect::<Vec<_>>());
     let states: Vec<State> = tx.rows("look at the dead letters", look).await?;
     let left =
         |row: State| (row.id, LetterState { next_recovery_at: row.next_recovery_at, state: row.state.0 });
@@ -190,8 +196,7 @@ pub async fn due_before_hold(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
         return Ok(BTreeMap::new());
     }
     let service = tx.capabilities().service.clone();
-    let before =
-        statement(sql!("service/writes/dispositions/due_before_hold.sql")).bind(ids.to_vec()).bind(service);
+    let before = statement(DUE_BEFORE_HOLD).bind(ids.to_vec()).bind(service);
     let before: Vec<PreviousSchedule> = tx.rows("look up when they were due", before).await?;
     Ok(before.into_iter().map(|row| (row.id, row.next_recovery_at)).collect())
 }

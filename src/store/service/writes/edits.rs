@@ -7,13 +7,30 @@ use uuid::Uuid;
 
 use super::recovery;
 use super::replay::{self, Replayed, about};
-use super::rows::{self, Columns, Images};
+use super::rows::{self, Columns};
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::bodies::StoredBody;
+use crate::store::service::fragments::TO_REPLAY;
+
+queries! {
+    // The pretty-printed body of a dead letter, with its numbers exactly as stored.
+    // $1 id
+    BODY = ["
+        SELECT d.dead_letter_id AS id, jsonb_pretty(d.envelope -> 'event_data') AS body, NULL AS metadata, NULL AS scope
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = $1"],
+        needs: ["wh_dead_letters"];
+
+    DRAFT = [sql!("service/writes/edit/draft.sql"), rows::INSERT], tables: ["wh_dead_letters"];
+
+    // The column values that replaying a dead letter would use.
+    COLUMNS = [TO_REPLAY, "SELECT r.known AS columns FROM replayed AS r"],
+        needs: ["wh_dead_letters", "function compute_partition"];
+}
 
 #[derive(Clone, Debug)]
 pub struct Edit {
@@ -43,7 +60,7 @@ struct OriginalColumns {
 
 /// The pretty-printed body of a dead letter, if its envelope has one.
 pub async fn body(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<Option<String>> {
-    let read = statement(sql!("service/writes/dead_letters/body.sql")).bind(dead_letter);
+    let read = statement(BODY).bind(dead_letter);
     let found: Option<StoredBody> = tx.optional("read the body", read).await?;
     Ok(found.and_then(|found| found.body))
 }
@@ -57,21 +74,19 @@ pub async fn send(
     restore_priority: bool,
 ) -> Result<EditOutcome> {
     let draft = Uuid::now_v7();
-    let made = Images::of(sql!("service/writes/edit/draft.sql"), |insert| {
-        insert
-            .bind(old.dead_letter_id)
-            .bind(draft)
-            .bind(edit.message_id)
-            .bind(edit.old_body.clone())
-            .bind(edit.new_body.clone())
-    })
-    .insert(tx, "make the edited message", "wh_dead_letters", &Columns::Known)
-    .await?;
+    let made = statement(DRAFT)
+        .bind(old.dead_letter_id)
+        .bind(draft)
+        .bind(edit.message_id)
+        .bind(edit.old_body.clone())
+        .bind(edit.new_body.clone())
+        .insert(tx, "make the edited message", "wh_dead_letters", &Columns::Known)
+        .await?;
     if made.is_empty() {
         return Ok(EditOutcome::Moved);
     }
     // Copy the other columns from the old message, because neither the new body nor the event store has them.
-    let look = concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/edit/columns.sql"));
+    let look = COLUMNS;
     let look = about(statement(look), std::slice::from_ref(old)).bind(restore_priority);
     let OriginalColumns { columns: Json(mut columns) } = tx.row("look at what the message was", look).await?;
     // A new message has no event and is unpublished, whatever the original's status.
@@ -88,7 +103,7 @@ pub async fn send(
         recovery::recover(tx, table, &[new], partitions).await?;
         // The service linked the row to the temporary dead letter, which is about to be deleted.
         let unlinked = json!({"recovered_from_dead_letter_id": null});
-        Images::named([(edit.message_id, unlinked)].into_iter())
+        rows::named([(edit.message_id, unlinked)].into_iter())
             .update(tx, "make it a new message", "wh_outbox", &["recovered_from_dead_letter_id"])
             .await?;
     } else if !replay::put_back(tx, table, &[new], restore_priority).await?.contains(&edit.message_id) {

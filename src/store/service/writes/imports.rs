@@ -7,13 +7,18 @@ use uuid::Uuid;
 
 use super::dispositions::{self, Entry};
 use super::progress::Progress;
-use super::rows::{Columns, Images};
+use super::rows::{self, Columns};
 use super::{compared, linked};
 use crate::domain::status::RecoveryStatus;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letter_copies::Arrival;
+use crate::store::service::dead_letter_copies::IMPORT_LOOK;
+
+queries! {
+    IMPORTED = [sql!("service/writes/dead_letters/imported.sql"), rows::INSERT], tables: ["wh_dead_letters"];
+}
 
 /// Inserts exported dead letters, and returns what a later undo needs to know about each new one.
 ///
@@ -35,16 +40,18 @@ pub async fn import(
     unmarked
         .read(tx, arrivals.iter().filter(|one| one.recovered).filter_map(|one| one.collective_event))
         .await?;
-    let imported = Images::of(sql!("service/writes/dead_letters/imported.sql"), |import| {
-        import.bind(lines.to_vec()).bind(hold).bind(entry.actor.to_owned()).bind(entry.text.to_owned())
-    });
+    let imported = statement(IMPORTED)
+        .bind(lines.to_vec())
+        .bind(hold)
+        .bind(entry.actor.to_owned())
+        .bind(entry.text.to_owned());
     let doing = "put the dead letters into the table";
     let inserted = imported.insert(tx, doing, "wh_dead_letters", &Columns::Known).await?;
     linked::restore(tx, others).await?;
     unmarked.write(tx).await?;
     let inserted = dispositions::left(tx, &inserted).await?;
     let inserted: BTreeMap<Uuid, Value> = inserted.into_iter().map(|(id, left)| (id, left.state)).collect();
-    let look = statement(sql!("service/dead_letters/import_look.sql")).bind(lines.to_vec());
+    let look = statement(IMPORT_LOOK).bind(lines.to_vec());
     let there: Vec<Arrival> = tx.rows("look at what came out", look).await?;
     let held = |state: &Value| state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
     let other = there.iter().find(|one| {

@@ -8,13 +8,18 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
-use super::rows::Images;
+use super::rows;
 use super::undo::DECIDED;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters;
+
+queries! {
+    LINKED = [sql!("service/writes/dead_letters/linked.sql")], needs: ["wh_dead_letters"];
+    RELINKED = [sql!("service/writes/dead_letters/relinked.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+}
 
 #[derive(FromRow)]
 struct Image {
@@ -26,7 +31,7 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
     if messages.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(Vec::new());
     }
-    let look = statement(sql!("service/writes/dead_letters/linked.sql")).bind(messages.to_vec());
+    let look = statement(LINKED).bind(messages.to_vec());
     let images: Vec<Image> = tx.rows("look at the other dead letters of the messages", look).await?;
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
@@ -39,9 +44,9 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
     let letter = |image: &Value| image["dead_letter_id"].as_str().and_then(|id| id.parse().ok());
     let letters: Vec<Uuid> = images.iter().filter_map(letter).collect();
     dead_letters::lock(tx, &letters, true).await?;
-    let restored =
-        Images::of(sql!("service/writes/dead_letters/relinked.sql"), |give| give.bind(images.clone()))
-            .update(tx, "restore the other dead letters of the messages", "wh_dead_letters", &DECIDED)
-            .await?;
+    let restored = statement(RELINKED)
+        .bind(images.clone())
+        .update(tx, "restore the other dead letters of the messages", "wh_dead_letters", &DECIDED)
+        .await?;
     Ok(restored.into_iter().collect())
 }

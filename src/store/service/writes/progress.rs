@@ -15,6 +15,28 @@ use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
+queries! {
+    // The events of the collective items among these dead letters.
+    // $1 dead letters
+    EVENTS = ["
+        SELECT d.dead_letter_id, (d.envelope ->> 'event_id')::uuid
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1) AND d.source_table = 'wh_perspective_events' AND d.perspective_name = '__collective__'
+          AND d.envelope ? 'event_id'"],
+        needs: ["wh_dead_letters"];
+
+    // The progress rows of each event.
+    // $1 events
+    ROWS = ["
+        SELECT event.id, (
+            SELECT coalesce(jsonb_agg(p ORDER BY p.entry_key), '[]') FROM wh_collective_apply_progress AS p WHERE p.event_id = event.id
+        )
+        FROM unnest($1::uuid[]) AS event (id)"],
+        needs: ["wh_collective_apply_progress"];
+
+    WRITE = [sql!("service/writes/progress/write.sql")], needs: ["wh_collective_apply_progress"];
+}
+
 /// The field of an item's `after` that holds the saved rows.
 const FIELD: &str = "progress";
 /// The key of the row that the trigger adds for handlers that have none.
@@ -30,7 +52,7 @@ pub async fn events_of_letters(tx: &mut ReadTx<'_>, letters: Vec<Uuid>) -> Resul
     if letters.is_empty() || !is_kept(tx) {
         return Ok(BTreeMap::new());
     }
-    let ask = statement(sql!("service/writes/progress/events.sql")).bind(letters);
+    let ask = statement(EVENTS).bind(letters);
     Ok(tx.rows::<(Uuid, Uuid)>("look for collective events", ask).await?.into_iter().collect())
 }
 
@@ -49,7 +71,7 @@ impl Progress {
         if events.is_empty() || !is_kept(tx) {
             return Ok(());
         }
-        let ask = statement(sql!("service/writes/progress/rows.sql")).bind(events);
+        let ask = statement(ROWS).bind(events);
         let rows: Vec<(Uuid, Json<Vec<Value>>)> =
             tx.rows("read the progress of collective events", ask).await?;
         self.0.extend(rows.into_iter().map(|(event, rows)| (event, rows.0)));
@@ -100,7 +122,7 @@ impl Progress {
         }
         let events: Vec<Uuid> = self.0.keys().copied().collect();
         let rows: Value = self.0.into_values().flatten().collect();
-        let write = statement(sql!("service/writes/progress/write.sql")).bind(events).bind(rows);
+        let write = statement(WRITE).bind(events).bind(rows);
         tx.execute("restore the progress of collective events", write).await.map(drop)
     }
 }

@@ -7,19 +7,74 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::compared;
-use super::rows::Images;
+use super::rows;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::fragments::PROMOTED;
 use crate::store::service::instances;
 
-/// Builds a statement on the new dead letters and the rows that they were made of.
-macro_rules! on_promoted {
-    ($file:literal) => {
-        concat!(sql!("service/writes/promote/promoted.sql"), sql!($file))
-    };
+queries! {
+    // Like generation.sql for a shared table (era B), using only dead letters moved by this service's instances.
+    GENERATION_OF_OWN = ["
+        SELECT d.generation FROM wh_dead_letters AS d
+        WHERE d.dead_lettered_by IN (SELECT i.instance_id FROM wh_service_instances AS i)
+          AND d.generation <> 'whizbang/event-store-copy'
+        ORDER BY d.dead_letter_id DESC LIMIT 1"],
+        needs: ["wh_dead_letters"];
+
+    // The generation of the newest dead letter; its id is time-ordered, so the primary key finds it.
+    // The generation of an event store's refusal is not a build (facts §1.17).
+    GENERATION = ["
+        SELECT d.generation FROM wh_dead_letters AS d
+        WHERE d.generation <> 'whizbang/event-store-copy'
+        ORDER BY d.dead_letter_id DESC LIMIT 1"],
+        needs: ["wh_dead_letters"];
+
+    // The application that last migrated the schema (facts §0). Used if no dead letter supplies a generation.
+    GENERATION_OF_SCHEMA = ["
+        SELECT v.application_version::text AS generation FROM wh_schema_versions AS v
+        WHERE v.application_version IS NOT NULL ORDER BY v.id DESC LIMIT 1"],
+        needs: ["wh_schema_versions"];
+
+    // The Whizbang versions that instances report, with null for any that report none.
+    // $1 instances
+    LIBRARY_VERSIONS = ["
+        SELECT DISTINCT running.version
+        FROM (SELECT NULL::text AS library_version) AS absent
+        CROSS JOIN LATERAL (
+            SELECT library_version::text AS version FROM wh_service_instances AS i WHERE i.instance_id = ANY ($1)
+        ) AS running"];
+
+    // Which of these events are no longer in the event store.
+    // $1 event ids
+    EVENTS_GONE = ["
+        SELECT asked.id
+        FROM unnest($1::uuid[]) AS asked (id)
+        WHERE NOT EXISTS (SELECT FROM wh_event_store AS e WHERE e.event_id = asked.id)"];
+
+    // Moves work rows to the dead letters with the service's function. A row's error is passed only where the function does
+    // not add it by itself, because it would otherwise be stored twice (facts §3.1 and §6.28).
+    // $1 ids  $2 their new dead letter ids  $3 failure reasons  $4 generation  $5 source table  $6 its name in `work`
+    // $7 pass the row's error
+    MOVE = ["
+        SELECT m.id, move_to_dead_letters(
+            m.dead_letter_id, $5, m.id, m.reason,
+            CASE WHEN $7 THEN (SELECT w.error FROM work AS w WHERE w.name = $6 AND w.id = m.id) END, NULL, $4) AS moved
+        FROM unnest($1::uuid[], $2::uuid[], $3::int[]) AS m (id, dead_letter_id, reason)"],
+        needs: ["function move_to_dead_letters"];
+
+    // New dead letters whose text is not the row's own error exactly once.
+    OTHER_TEXTS = [PROMOTED, "
+        SELECT d.dead_letter_id AS id FROM promoted AS d WHERE d.error_text IS DISTINCT FROM d.before ->> 'error'"],
+        needs: ["wh_dead_letters"];
+
+    MENDED_TEXTS = [PROMOTED, sql!("service/writes/promote/mended_texts.sql"), rows::UPDATE],
+        needs: ["function compute_dead_letter_fingerprint"],
+        tables: ["wh_dead_letters"];
+    CAME_OUT = [PROMOTED, sql!("service/writes/promote/came_out.sql")], needs: ["wh_dead_letters"];
 }
 
 /// The rows to move from one table, as parallel lists.
@@ -47,14 +102,13 @@ pub async fn generation(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let mut found: Option<Generation> = None;
     if several {
         // The table may contain other services' dead letters, or copies of them (facts §0).
-        found = tx.optional(doing, statement(sql!("service/writes/promote/generation_of_own.sql"))).await?;
+        found = tx.optional(doing, statement(GENERATION_OF_OWN)).await?;
     }
     if found.is_none() && !shared {
-        found = tx.optional(doing, statement(sql!("service/writes/promote/generation.sql"))).await?;
+        found = tx.optional(doing, statement(GENERATION)).await?;
     }
     if found.is_none() && versions {
-        found =
-            tx.optional(doing, statement(sql!("service/writes/promote/generation_of_schema.sql"))).await?;
+        found = tx.optional(doing, statement(GENERATION_OF_SCHEMA)).await?;
     }
     Ok(found.map(|row| row.generation))
 }
@@ -67,7 +121,7 @@ struct Library {
 /// The Whizbang version of the live instances, if they all report the same one.
 pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
-    let find = statement(sql!("service/writes/promote/library_versions.sql")).bind(live);
+    let find = statement(LIBRARY_VERSIONS).bind(live);
     let mut versions: Vec<Library> = tx.rows("ask which Whizbang the instances run", find).await?;
     Ok(if versions.len() == 1 { versions.remove(0).version } else { None })
 }
@@ -77,7 +131,7 @@ pub async fn events_gone(tx: &mut ReadTx<'_>, events: &[Uuid]) -> Result<BTreeSe
     if events.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let find = statement(sql!("service/writes/promote/events_gone.sql")).bind(events.to_vec());
+    let find = statement(EVENTS_GONE).bind(events.to_vec());
     tx.ids("look for the events", find).await
 }
 
@@ -140,7 +194,7 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
     // was added (facts §0: 118 to 121). If that guess is wrong, `mend_texts` corrects the result.
     let adds_error =
         table != WorkTable::Outbox && capabilities.column("wh_message_deduplication", "observation_count");
-    statement(sql!("service/writes/promote/move.sql"))
+    statement(MOVE)
         .bind(rows.ids.clone())
         .bind(rows.dead_letter_ids.clone())
         .bind(rows.failure_reasons.clone())
@@ -153,17 +207,17 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
 /// Ensures that each new dead letter has its row's error exactly once, whatever the service's function stored.
 pub async fn mend_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
-    let find = statement(on_promoted!("service/writes/promote/other_texts.sql")).bind(operation);
+    let find = statement(OTHER_TEXTS).bind(operation);
     let ids: Vec<Uuid> = tx.ids("compare the errors", find.bind(dead_letter_ids.to_vec())).await?;
     if ids.is_empty() {
         return Ok(());
     }
-    Images::of(on_promoted!("service/writes/promote/mended_texts.sql"), |give| {
-        give.bind(operation).bind(ids.clone())
-    })
-    .update(tx, "keep the errors of the rows", "wh_dead_letters", &ERROR)
-    .await
-    .map(drop)
+    statement(MENDED_TEXTS)
+        .bind(operation)
+        .bind(ids.clone())
+        .update(tx, "keep the errors of the rows", "wh_dead_letters", &ERROR)
+        .await
+        .map(drop)
 }
 
 /// The columns that describe a dead letter's error.
@@ -172,9 +226,9 @@ const ERROR: [&str; 3] = ["error_text", "error_fingerprint", "error_fingerprint_
 /// Fails (1) unless the rows became these dead letters as planned and the service settled the older ones, from which it
 /// would otherwise recover the messages.
 pub async fn check(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
-    let look = statement(on_promoted!("service/writes/promote/came_out.sql"))
+    let look = statement(CAME_OUT)
         .bind(tx.operation_id())
         .bind(letters.to_vec())
         .bind(tx.capabilities().recovery().follows_message);
-    compared::expect_no_deviations(tx, look).await
+    compared::expect_no_deviations(tx, [look]).await
 }

@@ -8,13 +8,28 @@ use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::progress::Progress;
-use super::rows::{self, Columns, Images};
+use super::rows::{self, Columns};
 use super::{compared, linked};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::columns;
+
+queries! {
+    PURGEABLE = [sql!("service/writes/dead_letters/purgeable.sql")], needs: ["wh_dead_letters"];
+
+    // Deletes all dead letters of these streams, and counts them by stream.
+    // $1 streams
+    ERASE = ["
+        WITH erased AS (
+            DELETE FROM wh_dead_letters AS d WHERE d.stream_id = ANY ($1) RETURNING d.stream_id
+        )
+        SELECT erased.stream_id, count(*) FROM erased GROUP BY erased.stream_id"],
+        needs: ["wh_dead_letters"];
+
+    PURGED = [sql!("service/writes/dead_letters/purged.sql")], needs: ["wh_dead_letters"];
+}
 
 /// A dead letter as recorded by a purge.
 #[derive(Clone, Debug, FromRow)]
@@ -42,14 +57,14 @@ pub struct Purged {
 /// Deletes the recovered or given-up dead letters among `ids`, except those whose envelope or metadata is JSON null.
 /// Returns the deleted ids. Their before-images must already be recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let look = statement(sql!("service/writes/dead_letters/purgeable.sql")).bind(ids.to_vec());
+    let look = statement(PURGEABLE).bind(ids.to_vec());
     let finished: Vec<Uuid> = tx.ids("look which dead letters are finished", look).await?;
     rows::remove(tx, "delete the dead letters", "wh_dead_letters", finished).await
 }
 
 /// Deletes all dead letters of these streams without saving them. Returns their number by stream.
 pub async fn erase(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<Uuid, i64>> {
-    let erase = statement(sql!("service/writes/dead_letters/erase.sql")).bind(streams.to_vec());
+    let erase = statement(ERASE).bind(streams.to_vec());
     Ok(tx.rows::<(Uuid, i64)>("delete the dead letters", erase).await?.into_iter().collect())
 }
 
@@ -58,10 +73,7 @@ pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BT
     tx.capabilities().require_dead_letters()?;
     tx.capabilities().require_operator_schema()?;
     let service = tx.capabilities().service.clone();
-    let look = statement(sql!("service/writes/dead_letters/purged.sql"))
-        .bind(purge)
-        .bind(ids.to_vec())
-        .bind(service);
+    let look = statement(PURGED).bind(purge).bind(ids.to_vec()).bind(service);
     let found: Vec<Purged> = tx.rows("look at what was purged", look).await?;
     Ok(found.into_iter().map(|row| (row.dead_letter_id, row)).collect())
 }
@@ -74,7 +86,7 @@ pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) ->
     let progress = progress_to_restore(tx, purged).await?;
     let ordinals: Vec<i32> = purged.iter().map(|purged| purged.ordinal).collect();
     let columns = Columns::Recorded(columns::of_images(tx, purge, &ordinals).await?);
-    let restored = Images::recorded(purge, ordinals.iter().map(|&ordinal| (ordinal, json!({}))))
+    let restored = rows::recorded(purge, ordinals.iter().map(|&ordinal| (ordinal, json!({}))))
         .insert(tx, "restore the dead letters", "wh_dead_letters", &columns)
         .await?;
     linked::restore(tx, others).await?;

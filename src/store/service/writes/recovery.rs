@@ -12,7 +12,7 @@ use uuid::Uuid;
 use super::compared;
 use super::dispositions::{self, LetterState};
 use super::replay::{self, Replayed, about};
-use super::rows::Images;
+use super::rows;
 use super::undo::DECIDED;
 use crate::domain::partitions;
 use crate::domain::printed::command;
@@ -21,8 +21,46 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
-use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::query::NOTHING;
+use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::statement;
+use crate::store::service::fragments::TO_REPLAY;
+
+queries! {
+    PARTITIONS = [sql!("service/writes/replay/partitions.sql")],
+        needs: ["wh_perspective_events.partition_number", "function compute_partition"];
+    COMPLETED = [TO_REPLAY, sql!("service/writes/replay/completed.sql"), rows::UPDATE],
+        needs: ["function compute_partition", "function wh_recover_dead_letter"],
+        tables: ["wh_dead_letters"];
+    MAKE_PENDING = [sql!("service/writes/replay/make_pending.sql")],
+        needs: ["wh_dead_letters", "function schedule_next_dead_letter_attempt"];
+    STORE_INBOX = [TO_REPLAY, sql!("service/writes/replay/store_inbox.sql")],
+        needs: ["wh_dead_letters", "function compute_partition", "wh_inbox_state.recovered_from_dead_letter_id", "function store_inbox_messages"];
+
+    // Calls the service's recovery for each dead letter. It accepts only pending ones (see make_pending.sql).
+    // $1 dead letters  $2 number of partitions
+    RECOVER = ["
+        SELECT item.id, wh_recover_dead_letter(item.id, $2) AS recovered FROM unnest($1::uuid[]) AS item (id)"],
+        needs: ["function wh_recover_dead_letter"];
+
+    POSITION_TAKEN = [sql!("service/writes/replay/position_taken.sql")],
+        needs: ["wh_outbox.recovered_from_dead_letter_id", "wh_outbox.emission_position", "wh_dead_letters"];
+    CAME_OUT_LINKED_OUTBOX = [sql!("service/writes/replay/came_out_linked_outbox.sql")],
+        needs: ["wh_outbox.recovered_from_dead_letter_id", "wh_dead_letters"];
+    CAME_OUT_LINKED_INBOX = [TO_REPLAY, sql!("service/writes/replay/came_out_linked_inbox.sql")],
+        needs: ["wh_dead_letters", "function compute_partition", "wh_inbox_state.recovered_from_dead_letter_id"];
+    CAME_OUT_LINKED_PERSPECTIVE = [sql!("service/writes/replay/came_out_linked_perspective.sql")],
+        needs: ["wh_perspective_events.recovered_from_dead_letter_id", "wh_dead_letters"];
+
+    // Images of dead letters without their envelope and metadata. Used for those that a replay gives up, and for the state
+    // after a recovery.
+    // $1 dead letters
+    pub(in crate::store) SUPERSEDED = ["
+        SELECT d.dead_letter_id AS id, to_jsonb(d) - 'envelope' - 'metadata' AS image
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = ANY ($1)"],
+        needs: ["wh_dead_letters"];
+}
 
 #[derive(FromRow)]
 struct Recovered {
@@ -38,7 +76,7 @@ struct StreamPartition {
 
 /// Infers the service's partition count from its current streams. Fails with schema (7) if they do not reveal it.
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
-    let look = statement(sql!("service/writes/replay/partitions.sql"));
+    let look = statement(PARTITIONS);
     let samples: Vec<StreamPartition> = tx.rows("look at the partitions of the streams", look).await?;
     let samples: Vec<(i32, i32)> =
         samples.into_iter().map(|sample| (sample.hash, sample.partition_number)).collect();
@@ -60,25 +98,21 @@ pub async fn recover(
     if table == WorkTable::Outbox {
         // The message keeps its own priority. The `false` ("restore the priority") only affects rows that we insert
         // ourselves.
-        Images::of(
-            concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/replay/completed.sql")),
-            |give| about(give, replays).bind(false),
-        )
-        .update(tx, "complete the dead letters", "wh_dead_letters", &["envelope"])
-        .await?;
+        about(statement(COMPLETED), replays)
+            .bind(false)
+            .update(tx, "complete the dead letters", "wh_dead_letters", &["envelope"])
+            .await?;
     }
-    let pending = statement(sql!("service/writes/replay/make_pending.sql")).bind(letters.clone()).bind(false);
-    tx.execute("make the dead letters pending", pending).await?;
+    let pending = statement(MAKE_PENDING).bind(letters.clone()).bind(false);
     let recover = if table == WorkTable::Inbox {
-        let store = concat!(
-            sql!("service/writes/replay/replayed.sql"),
-            sql!("service/writes/replay/store_inbox.sql")
-        );
+        let store = STORE_INBOX;
         about(statement(store), replays).bind(true).bind(partitions)
     } else {
-        statement(sql!("service/writes/replay/recover.sql")).bind(letters.clone()).bind(partitions)
+        statement(RECOVER).bind(letters.clone()).bind(partitions)
     };
-    let recovered: Vec<Recovered> = tx.rows("have the service recover the dead letters", recover).await?;
+    let doing = "have the service recover the dead letters";
+    let [_, recovered] = tx.batch(doing, [pending.doing("make the dead letters pending"), recover]).await?;
+    let recovered: Vec<Recovered> = read(doing, &recovered)?;
     let declined: Vec<Uuid> =
         recovered.iter().filter(|one| one.recovered != Some(true)).map(|one| one.id).collect();
     if let Some(first) = declined.first() {
@@ -87,34 +121,29 @@ pub async fn recover(
         return Err(Error::new(ExitStatus::Failed, message).hint("see what it wrote to wh_log"));
     }
     if table == WorkTable::Outbox {
-        place(tx, replays, &letters).await?;
+        place(tx, replays).await?;
     }
-    replay::check(tx, table, replays).await?;
+    let has_positions =
+        table == WorkTable::Outbox && tx.capabilities().column("wh_outbox", "emission_position");
+    let positions = statement(if has_positions { POSITION_TAKEN } else { NOTHING }).bind(&letters);
     let linked = match table {
-        WorkTable::Outbox => {
-            statement(sql!("service/writes/replay/came_out_linked_outbox.sql")).bind(letters)
-        }
+        WorkTable::Outbox => statement(CAME_OUT_LINKED_OUTBOX).bind(letters),
         WorkTable::Inbox => {
-            let look = concat!(
-                sql!("service/writes/replay/replayed.sql"),
-                sql!("service/writes/replay/came_out_linked_inbox.sql")
-            );
+            let look = CAME_OUT_LINKED_INBOX;
             about(statement(look), replays).bind(true)
         }
-        WorkTable::Perspective => {
-            statement(sql!("service/writes/replay/came_out_linked_perspective.sql")).bind(letters)
-        }
+        WorkTable::Perspective => statement(CAME_OUT_LINKED_PERSPECTIVE).bind(letters),
     };
-    compared::expect_no_deviations(tx, linked).await
+    compared::expect_no_deviations(tx, [positions, replay::deviations(table, replays), linked]).await
 }
 
 /// Makes dead letters due so that the running service recovers them, since only it knows an inbox message's handler and
 /// whether it is an event. Their recovery attempts are reset, because with none left they would be held immediately.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
-    let pending = statement(sql!("service/writes/replay/make_pending.sql")).bind(letters.to_vec()).bind(true);
+    let pending = statement(MAKE_PENDING).bind(letters.to_vec()).bind(true);
     tx.execute("make the dead letters pending", pending).await?;
     let asked = json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
-    let given = Images::named(letters.iter().map(|&letter| (letter, asked.clone())))
+    let given = rows::named(letters.iter().map(|&letter| (letter, asked.clone())))
         .update(tx, "hand the dead letters to the service", "wh_dead_letters", &DECIDED)
         .await?;
     let left = dispositions::left(tx, &given).await?;
@@ -126,7 +155,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
     }
 }
 
-async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed], letters: &[Uuid]) -> Result<()> {
+async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
     let given = |one: &Replayed| {
         let mut given = json!({"created_at": image(one.placed_at)});
         if let Some(position) = one.position {
@@ -134,19 +163,15 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed], letters: &[Uuid]) -
         }
         (one.message_id, given)
     };
-    Images::named(replays.iter().map(given))
+    rows::named(replays.iter().map(given))
         .update(tx, "give the messages their places", "wh_outbox", &["created_at", "emission_position"])
         .await?;
-    if tx.capabilities().column("wh_outbox", "emission_position") {
-        let look = statement(sql!("service/writes/replay/position_taken.sql")).bind(letters.to_vec());
-        compared::expect_no_deviations(tx, look).await?;
-    }
     Ok(())
 }
 
 /// Images of dead letters after recovery, which an undo uses to detect later changes.
 pub async fn left(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, serde_json::Value>> {
-    let look = statement(sql!("service/writes/replay/superseded.sql")).bind(ids.to_vec());
+    let look = statement(SUPERSEDED).bind(ids.to_vec());
     let images: Vec<super::replay::Image> = tx.rows("look at the dead letters", look).await?;
     Ok(images.into_iter().map(|row| (row.id, row.image.0)).collect())
 }

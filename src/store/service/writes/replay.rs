@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::compared;
 use super::dispositions::{self, LetterState};
-use super::rows::{self, Columns, Images};
+use super::rows::{self, Columns};
 use super::undo::{DECIDED, REPLAYED};
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
@@ -19,6 +19,47 @@ use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
+use crate::store::service::fragments::{ASKED, TO_REPLAY};
+use crate::store::service::writes::recovery::SUPERSEDED;
+
+queries! {
+    LOCK_STREAMS = [sql!("service/writes/replay/lock_streams.sql")];
+    LOCK = [ASKED, sql!("service/writes/replay/lock.sql")], needs: ["wh_dead_letters"];
+    CAME_OUT_OUTBOX = [sql!("service/writes/replay/came_out_outbox.sql")], needs: ["wh_dead_letters"];
+    CAME_OUT_INBOX = [sql!("service/writes/replay/came_out_inbox.sql")], needs: ["wh_dead_letters"];
+    CAME_OUT_PERSPECTIVE = [sql!("service/writes/replay/came_out_perspective.sql")],
+        needs: ["wh_dead_letters"];
+    SETTLED = [sql!("service/writes/replay/settled.sql"), rows::UPDATE], tables: ["wh_dead_letters"];
+
+    // Gives up the dead letters that a replay supersedes.
+    // $1 dead letters
+    GIVE_UP = ["
+        SELECT mark_dead_letter_permanently_failed(given_up.id) FROM unnest($1::uuid[]) AS given_up (id)"],
+        needs: ["wh_dead_letters", "function mark_dead_letter_permanently_failed"];
+
+    NOTED_SUPERSEDED = [sql!("service/writes/replay/noted_superseded.sql"), rows::UPDATE],
+        tables: ["wh_dead_letters"];
+
+    // Whether the service's own recovery counts a redelivery (since migration 125, facts §3.1).
+    RECOVERY_OBSERVES = ["
+        SELECT EXISTS (
+            SELECT FROM pg_proc AS p
+            WHERE p.oid = to_regprocedure('recover_dead_letter(uuid)') AND p.prosrc LIKE '%observation_count%'
+        ) AS here"];
+
+    // The current and the new observation count of each message.
+    // $1 messages  $2 start counting anew
+    OBSERVED = ["
+        SELECT m.message_id AS id, m.observation_count AS before, CASE WHEN $2 THEN 0 ELSE m.observation_count + 1 END AS after
+        FROM wh_message_deduplication AS m
+        WHERE m.message_id = ANY ($1)"],
+        needs: ["wh_message_deduplication.observation_count"];
+
+    PUT_BACK = [TO_REPLAY, sql!("service/writes/replay/rows.sql"), rows::INSERT],
+        needs: ["wh_dead_letters"], tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
+    PUT_BACK_SPLIT = [TO_REPLAY, sql!("service/writes/replay/rows.sql"), rows::INSERT_SPLIT],
+        needs: ["wh_dead_letters", "wh_inbox_state"], tables: ["wh_inbox"];
+}
 
 #[derive(FromRow)]
 struct Locked {
@@ -51,16 +92,14 @@ pub async fn lock_streams(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<()
     if streams.is_empty() {
         return Ok(());
     }
-    let lock = statement(sql!("service/writes/replay/lock_streams.sql")).bind(streams.to_vec());
+    let lock = statement(LOCK_STREAMS).bind(streams.to_vec());
     tx.execute("wait for another replay into the stream", lock).await.map(drop)
 }
 
 /// Locks the dead letters that replaying `ids` may change, and their streams. Skips dead letters that other sessions
 /// hold, and returns the locked ones.
 pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    let lock = statement(concat!(sql!("service/replay/asked.sql"), sql!("service/writes/replay/lock.sql")))
-        .bind(ids.to_vec())
-        .bind(tx.capabilities().dead_letter_source_index());
+    let lock = statement(LOCK).bind(ids.to_vec()).bind(tx.capabilities().dead_letter_source_index());
     let locked: Vec<Locked> = tx.rows("lock the dead letters", lock).await?;
     let streams: BTreeSet<Uuid> = locked.iter().filter_map(|row| row.stream_id).collect();
     lock_streams(tx, &streams.into_iter().collect::<Vec<_>>()).await?;
@@ -75,30 +114,25 @@ pub async fn put_back(
     replays: &[Replayed],
     restore_priority: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let inserted = Images::of(
-        concat!(sql!("service/writes/replay/replayed.sql"), sql!("service/writes/replay/rows.sql")),
-        |insert| about(insert, replays).bind(restore_priority),
-    )
-    .insert(tx, "put the messages back", table.wh_name(), &Columns::Known)
-    .await?;
+    let query = if rows::is_split(tx.capabilities(), table.wh_name()) { PUT_BACK_SPLIT } else { PUT_BACK };
+    let inserted = about(statement(query), replays)
+        .bind(restore_priority)
+        .insert(tx, "put the messages back", table.wh_name(), &Columns::Known)
+        .await?;
     let went_in: Vec<&Replayed> = replays.iter().filter(|one| inserted.contains(&one.message_id)).collect();
     if went_in.len() != inserted.len() {
         return Err(Error::bug("a message went in that was not asked for"));
     }
-    check(tx, table, went_in).await?;
+    compared::expect_no_deviations(tx, [deviations(table, went_in)]).await?;
     Ok(inserted)
 }
 
-/// Fails (1) unless the messages are in `table` as planned.
-pub(in crate::store) async fn check(
-    tx: &mut AuditedTx<'_>,
-    table: WorkTable,
-    replays: impl IntoIterator<Item = &Replayed>,
-) -> Result<()> {
+/// Asks for the messages that are not in `table` as planned.
+pub(super) fn deviations<'r>(table: WorkTable, replays: impl IntoIterator<Item = &'r Replayed>) -> Statement {
     let sql = match table {
-        WorkTable::Outbox => sql!("service/writes/replay/came_out_outbox.sql"),
-        WorkTable::Inbox => sql!("service/writes/replay/came_out_inbox.sql"),
-        WorkTable::Perspective => sql!("service/writes/replay/came_out_perspective.sql"),
+        WorkTable::Outbox => CAME_OUT_OUTBOX,
+        WorkTable::Inbox => CAME_OUT_INBOX,
+        WorkTable::Perspective => CAME_OUT_PERSPECTIVE,
     };
     let (mut letters, mut times, mut positions) = (Vec::new(), Vec::new(), Vec::new());
     for one in replays {
@@ -106,7 +140,7 @@ pub(in crate::store) async fn check(
         times.push(one.placed_at);
         positions.push(one.position);
     }
-    compared::expect_no_deviations(tx, statement(sql).bind(letters).bind(times).bind(positions)).await
+    statement(sql).bind(letters).bind(times).bind(positions)
 }
 
 /// Binds all but the last parameter of `service/writes/replay/replayed.sql`.
@@ -121,10 +155,10 @@ pub(in crate::store) fn about(statement: Statement, replays: &[Replayed]) -> Sta
 
 /// Marks replayed dead letters as recovered, as the service would. Fails (1) if one does not end up recovered.
 pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()> {
-    let settled =
-        Images::of(sql!("service/writes/replay/settled.sql"), |give| give.bind(dead_letters.to_vec()))
-            .update(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
-            .await?;
+    let settled = statement(SETTLED)
+        .bind(dead_letters.to_vec())
+        .update(tx, "settle the dead letters", "wh_dead_letters", &REPLAYED)
+        .await?;
     let left = dispositions::left(tx, &settled).await?;
     let recovered = |left: &&LetterState| {
         left.state["recovery_status"] == RecoveryStatus::RECOVERED.as_i32()
@@ -154,16 +188,17 @@ pub async fn supersede(
     if given_up.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let look = statement(sql!("service/writes/replay/superseded.sql")).bind(given_up.to_vec());
+    let look = statement(SUPERSEDED).bind(given_up.to_vec());
     let images: Vec<Image> = tx.rows("look at the older dead letters", look).await?;
-    let give_up = statement(sql!("service/writes/replay/give_up.sql")).bind(given_up.to_vec());
+    let give_up = statement(GIVE_UP).bind(given_up.to_vec());
     tx.execute("give up the older dead letters", give_up).await?;
     let operation = tx.operation_id();
-    let noted = Images::of(sql!("service/writes/replay/noted_superseded.sql"), |give| {
-        give.bind(given_up.to_vec()).bind(replayed.to_vec()).bind(operation)
-    })
-    .update(tx, "note why they are given up", "wh_dead_letters", &DECIDED)
-    .await?;
+    let noted = statement(NOTED_SUPERSEDED)
+        .bind(given_up.to_vec())
+        .bind(replayed.to_vec())
+        .bind(operation)
+        .update(tx, "note why they are given up", "wh_dead_letters", &DECIDED)
+        .await?;
     if noted.len() != given_up.len() {
         return Err(Error::bug("an older dead letter could not be given up"));
     }
@@ -193,15 +228,15 @@ pub async fn observe(
     if messages.is_empty() || !counts_observations(tx) {
         return Ok(BTreeMap::new());
     }
-    let ask = statement(sql!("service/writes/replay/recovery_observes.sql"));
+    let ask = statement(RECOVERY_OBSERVES);
     let recovery_observes: RecoveryObserves = tx.row("look at the service's functions", ask).await?;
     if !reset && !recovery_observes.here {
         return Ok(BTreeMap::new());
     }
     lock_observations(tx, messages).await?;
-    let observe = statement(sql!("service/writes/replay/observed.sql")).bind(messages.to_vec()).bind(reset);
+    let observe = statement(OBSERVED).bind(messages.to_vec()).bind(reset);
     let observed: Vec<Observed> = tx.rows("look how often the messages were seen", observe).await?;
-    Images::named(observed.iter().map(|row| (row.id, json!({"observation_count": row.after}))))
+    rows::named(observed.iter().map(|row| (row.id, json!({"observation_count": row.after}))))
         .update(tx, "count the observation", "wh_message_deduplication", &["observation_count"])
         .await?;
     Ok(observed.into_iter().map(|row| (row.id, row)).collect())

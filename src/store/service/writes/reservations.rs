@@ -7,13 +7,21 @@ use uuid::Uuid;
 
 use super::compared::deviation;
 use super::dispositions::Entry;
-use super::rows::Images;
+use super::rows;
 use super::undo::DECIDED;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::dead_letters;
+
+queries! {
+    TO_RESERVE = [sql!("service/writes/bulk/to_reserve.sql")];
+    RESERVE = [sql!("service/writes/bulk/reserve.sql")], needs: ["wh_dead_letters"];
+    UNRESERVE = [sql!("service/writes/bulk/unreserve.sql")];
+    GIVEN_BACK = [sql!("service/writes/dispositions/given_back.sql"), rows::UPDATE],
+        tables: ["wh_dead_letters"];
+}
 
 /// The result of reserving one batch of members.
 pub(in crate::store) struct Portion {
@@ -43,15 +51,14 @@ pub(in crate::store) async fn reserve(
     limit: i64,
     entry: Entry<'_>,
 ) -> Result<Portion> {
-    let next =
-        statement(sql!("service/writes/bulk/to_reserve.sql")).bind(tx.operation_id()).bind(from).bind(limit);
+    let next = statement(TO_RESERVE).bind(tx.operation_id()).bind(from).bind(limit);
     let next: Vec<Member> = tx.rows("claim the next dead letters", next).await?;
     let (Some(first), Some(last)) = (next.first(), next.last()) else {
         return Ok(Portion { last: None, held: 0 });
     };
     let ids: Vec<Uuid> = next.iter().map(|member| member.id).collect();
     let locked = dead_letters::lock(tx, &ids, false).await?;
-    let keep = statement(sql!("service/writes/bulk/reserve.sql"))
+    let keep = statement(RESERVE)
         .bind(tx.operation_id())
         .bind(next.iter().map(|member| member.ordinal).collect::<Vec<_>>())
         .bind(first.ordinal)
@@ -69,7 +76,7 @@ pub(in crate::store) async fn reserve(
         });
         (one.id, held)
     };
-    let held = Images::named(reserved.iter().map(hold))
+    let held = rows::named(reserved.iter().map(hold))
         .update(tx, "hold the dead letters", "wh_dead_letters", &DECIDED)
         .await?;
     if held.len() != reserved.len() {
@@ -91,10 +98,7 @@ pub(in crate::store) async fn give_back(
     ordinals: Option<&[i32]>,
     limit: i64,
 ) -> Result<(usize, usize)> {
-    let forget = statement(sql!("service/writes/bulk/unreserve.sql"))
-        .bind(tx.operation_id())
-        .bind(ordinals.map(<[i32]>::to_vec))
-        .bind(limit);
+    let forget = statement(UNRESERVE).bind(tx.operation_id()).bind(ordinals.map(<[i32]>::to_vec)).bind(limit);
     let kept: Vec<SavedState> = tx.rows("look at what was reserved", forget).await?;
     if kept.is_empty() {
         return Ok((0, 0));
@@ -102,10 +106,10 @@ pub(in crate::store) async fn give_back(
     let (ids, images): (Vec<Uuid>, Vec<Json<Value>>) =
         kept.into_iter().map(|kept| (kept.id, kept.reserved)).unzip();
     dead_letters::lock(tx, &ids, true).await?;
-    let given_back = Images::of(sql!("service/writes/dispositions/given_back.sql"), |give| {
-        give.bind(ids.clone()).bind(images.clone())
-    })
-    .update(tx, "give back what was reserved", "wh_dead_letters", &DECIDED)
-    .await?;
+    let given_back = statement(GIVEN_BACK)
+        .bind(ids.clone())
+        .bind(images.clone())
+        .update(tx, "give back what was reserved", "wh_dead_letters", &DECIDED)
+        .await?;
     Ok((ids.len(), given_back.len()))
 }

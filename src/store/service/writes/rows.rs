@@ -9,88 +9,124 @@ use uuid::Uuid;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
-use crate::store::postgres::statement::Statement;
+use crate::store::postgres::query::Query;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::capabilities::Capabilities;
-use crate::store::service::columns::{TableSql, is_known};
+use crate::store::service::columns::is_known;
 
-/// The `WITH` clause that supplies the keys and new values for an update or insert.
-pub(in crate::store) struct Images<'a> {
-    sql: &'static str,
-    bind: Box<dyn Fn(Statement) -> Statement + 'a>,
+queries! {
+    LOCK_INBOX = [sql!("service/writes/rows/lock_inbox.sql")], needs: ["wh_inbox_state"],
+        tables: ["wh_inbox"];
+
+    // Locks rows in the common lock order.
+    // $1 keys
+    LOCK = ["
+        SELECT w.{key} AS id FROM {table} AS w WHERE w.{key} = ANY ($1) ORDER BY {order} FOR UPDATE {held}"],
+        tables: ["wh_outbox", "wh_inbox", "wh_perspective_events", "wh_dead_letters", "wh_message_deduplication"];
+
+    // Deletes rows and returns their keys. An inbox row's state row is deleted with it (facts §1.3).
+    // $1 keys
+    REMOVE = ["DELETE FROM {table} AS w WHERE w.{key} = ANY ($1) RETURNING w.{key} AS id"],
+        tables: ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"];
+
+    UPDATE_NAMED = [NAMED, UPDATE], tables: [
+        "wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters", "wh_message_deduplication"
+    ];
+    pub(super) INSERT_NAMED = [NAMED, INSERT], tables: ["wh_outbox"];
+    UPDATE_RECORDED = [RECORDED, UPDATE],
+        tables: ["wh_outbox", "wh_inbox", "wh_inbox_state", "wh_perspective_events", "wh_dead_letters"];
+    INSERT_RECORDED = [RECORDED, INSERT],
+        tables: ["wh_outbox", "wh_inbox", "wh_perspective_events", "wh_dead_letters"];
+    INSERT_RECORDED_SPLIT = [RECORDED, INSERT_SPLIT], needs: ["wh_inbox_state"], tables: ["wh_inbox"];
 }
 
-impl<'a> Images<'a> {
-    /// Images from a file that defines `given`. `bind` binds its parameters.
-    pub fn of(sql: &'static str, bind: impl Fn(Statement) -> Statement + 'a) -> Self {
-        Self { sql, bind: Box::new(bind) }
-    }
+/// Follows a part that defines `given`: the keys and new values of rows.
+pub(super) const UPDATE: &str = sql!("service/writes/rows/give.sql");
+pub(super) const INSERT: &str = sql!("service/writes/rows/put_in.sql");
+/// Takes the place of [`INSERT`] where [`is_split`].
+pub(super) const INSERT_SPLIT: &str = sql!("service/writes/rows/put_in_inbox.sql");
 
-    /// Images from explicit keys and values.
-    pub fn named(rows: impl Iterator<Item = (Uuid, Value)>) -> Images<'static> {
-        let (keys, values): (Vec<Uuid>, Vec<Value>) = rows.unzip();
-        Images::of(sql!("service/writes/rows/named.sql"), move |give| {
-            give.bind(keys.clone()).bind(values.clone())
-        })
-    }
+const NAMED: &str = sql!("service/writes/rows/named.sql");
+const RECORDED: &str = sql!("service/writes/rows/recorded.sql");
 
-    /// The before-images of an operation's items, each with values that override it.
-    pub fn recorded(operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Images<'static> {
-        let (ordinals, overrides): (Vec<i32>, Vec<Value>) = items.unzip();
-        Images::of(sql!("service/writes/rows/recorded.sql"), move |give| {
-            give.bind(operation).bind(ordinals.clone()).bind(overrides.clone())
-        })
-    }
+/// An update from explicit keys and values.
+pub(super) fn named(rows: impl Iterator<Item = (Uuid, Value)>) -> Statement {
+    let (keys, values): (Vec<Uuid>, Vec<Value>) = rows.unzip();
+    statement(UPDATE_NAMED).bind(keys).bind(values)
+}
 
-    /// Updates `columns`, ignoring any that `table` lacks. Returns the keys of the updated rows.
-    pub async fn update(
-        &self,
+/// An update from the before-images of an operation's items, each with values that override it.
+pub(super) fn recorded(operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Statement {
+    from_record(UPDATE_RECORDED, operation, items)
+}
+
+/// Like [`recorded`], for an insert into `table`.
+pub(super) fn recorded_insert(
+    schema: &Capabilities,
+    table: &str,
+    operation: Uuid,
+    items: impl Iterator<Item = (i32, Value)>,
+) -> Statement {
+    from_record(
+        if is_split(schema, table) { INSERT_RECORDED_SPLIT } else { INSERT_RECORDED },
+        operation,
+        items,
+    )
+}
+
+fn from_record(query: Query, operation: Uuid, items: impl Iterator<Item = (i32, Value)>) -> Statement {
+    let (ordinals, overrides): (Vec<i32>, Vec<Value>) = items.unzip();
+    statement(query).bind(operation).bind(ordinals).bind(overrides)
+}
+
+/// Whether the table's rows keep their work state in `wh_inbox_state`.
+pub(super) fn is_split(schema: &Capabilities, table: &str) -> bool {
+    table == "wh_inbox" && schema.split_inbox()
+}
+
+impl Statement {
+    /// Runs a query that ends in [`UPDATE`] on `columns`, ignoring any that `table` lacks. Returns the updated keys.
+    pub(super) async fn update(
+        self,
         tx: &mut AuditedTx<'_>,
         doing: &str,
         table: &str,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
-        let has = tx.capabilities().columns(table).filter(|column| columns.contains(column));
-        let sql =
-            TableSql::on(&[self.sql, sql!("service/writes/rows/give.sql")].concat(), table).columns("", has);
-        self.run(tx, doing, &sql).await
+        let present = tx.capabilities().columns(table).filter(|column| columns.contains(column));
+        let update = self.on(table).columns("", present);
+        tx.ids(doing, update).await
     }
 
     /// Updates the work state columns, which a split inbox keeps in `wh_inbox_state`. Returns the keys of the updated
     /// rows, which excludes inbox rows without a state row.
-    pub async fn update_work(
-        &self,
+    pub(super) async fn update_work(
+        self,
         tx: &mut AuditedTx<'_>,
         doing: &str,
         table: WorkTable,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
-        if table == WorkTable::Inbox && tx.capabilities().split_inbox() {
-            return self.update(tx, doing, "wh_inbox_state", columns).await;
-        }
-        self.update(tx, doing, table.wh_name(), columns).await
+        let table =
+            if is_split(tx.capabilities(), table.wh_name()) { "wh_inbox_state" } else { table.wh_name() };
+        self.update(tx, doing, table, columns).await
     }
 
-    /// Inserts rows with the columns that `writes` selects, skipping those that exist. Returns the inserted keys.
-    pub async fn insert(
-        &self,
+    /// Runs a query that ends in [`INSERT`] or [`INSERT_SPLIT`] on the columns that `writes` selects. Skips rows that
+    /// exist, and returns the inserted keys.
+    pub(super) async fn insert(
+        self,
         tx: &mut AuditedTx<'_>,
         doing: &str,
         table: &str,
         writes: &Columns,
     ) -> Result<BTreeSet<Uuid>> {
-        let capabilities = tx.capabilities();
-        let sql = if table == "wh_inbox" && capabilities.split_inbox() {
-            TableSql::on(&[self.sql, sql!("service/writes/rows/put_in_inbox.sql")].concat(), table)
-                .columns("state_", writes.of(capabilities, "wh_inbox_state"))
-        } else {
-            TableSql::on(&[self.sql, sql!("service/writes/rows/put_in.sql")].concat(), table)
-        };
-        let sql = sql.columns("", writes.of(capabilities, table));
-        self.run(tx, doing, &sql).await
-    }
-
-    async fn run(&self, tx: &mut AuditedTx<'_>, doing: &str, sql: &TableSql) -> Result<BTreeSet<Uuid>> {
-        tx.ids(doing, (self.bind)(sql.statement())).await
+        let schema = tx.capabilities();
+        let insert = self
+            .on(table)
+            .columns("state_", writes.of(schema, "wh_inbox_state"))
+            .columns("", writes.of(schema, table));
+        tx.ids(doing, insert).await
     }
 }
 
@@ -123,14 +159,8 @@ pub(in crate::store) async fn lock(
     if keys.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let is_split_inbox = table == "wh_inbox" && tx.capabilities().split_inbox();
-    let sql = if is_split_inbox {
-        sql!("service/writes/rows/lock_inbox.sql")
-    } else {
-        sql!("service/writes/rows/lock.sql")
-    };
-    let sql = TableSql::on(sql, table).held(wait);
-    tx.ids(doing, sql.statement().bind(keys.to_vec())).await
+    let sql = if is_split(tx.capabilities(), table) { LOCK_INBOX } else { LOCK };
+    tx.ids(doing, statement(sql).on(table).held(wait).bind(keys)).await
 }
 
 /// Deletes rows and returns the keys that existed.
@@ -140,6 +170,5 @@ pub(in crate::store) async fn remove(
     table: &str,
     keys: Vec<Uuid>,
 ) -> Result<BTreeSet<Uuid>> {
-    let sql = TableSql::on(sql!("service/writes/rows/remove.sql"), table);
-    tx.ids(doing, sql.statement().bind(keys)).await
+    tx.ids(doing, statement(REMOVE).on(table).bind(keys)).await
 }

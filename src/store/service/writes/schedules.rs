@@ -5,11 +5,18 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-use super::rows::{Columns, Images};
+use super::rows::{self, Columns};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::statement::{Statement, statement};
+
+queries! {
+    STATES = [sql!("service/writes/work_rows/states.sql"), rows::INSERT],
+        needs: ["function compute_partition"],
+        tables: ["wh_inbox_state"];
+}
 
 /// Sets the schedule, lease and counters of each row. Returns the changed ids.
 pub async fn reschedule(
@@ -17,7 +24,7 @@ pub async fn reschedule(
     table: WorkTable,
     rows: impl Iterator<Item = (Uuid, Value)>,
 ) -> Result<BTreeSet<Uuid>> {
-    Images::named(rows).update_work(tx, "change the schedules", table, &SCHEDULE).await
+    rows::named(rows).update_work(tx, "change the schedules", table, &SCHEDULE).await
 }
 
 /// The schedule, lease and counter columns.
@@ -36,22 +43,22 @@ pub(super) fn reset(attempts: bool) -> Value {
 
 /// Clears leases and returns the changed ids.
 pub async fn release(tx: &mut AuditedTx<'_>, table: WorkTable, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
-    Images::named(ids.iter().map(|&id| (id, reset(false))))
+    rows::named(ids.iter().map(|&id| (id, reset(false))))
         .update_work(tx, "clear the leases", table, &SCHEDULE)
         .await
 }
 
 /// Gives inbox rows a new received_at, from which the service counts the days until it deletes them (facts §6.11).
 pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -> Result<()> {
-    let given = Images::named(ids.iter().map(|&id| (id, json!({"received_at": received_at}))));
-    renew_from(tx, &given).await
+    let given = rows::named(ids.iter().map(|&id| (id, json!({"received_at": received_at}))));
+    renew_from(tx, given).await
 }
 
-/// Sets `received_at` from `images`, in both tables of a split inbox.
-pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, images: &Images<'_>) -> Result<()> {
+/// Sets `received_at` with `update`, in both tables of a split inbox.
+pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, update: Statement) -> Result<()> {
     for half in ["wh_inbox", "wh_inbox_state"] {
         if half == "wh_inbox" || tx.capabilities().split_inbox() {
-            images.update(tx, "give the rows a new time", half, &["received_at"]).await?;
+            update.clone().update(tx, "give the rows a new time", half, &["received_at"]).await?;
         }
     }
     Ok(())
@@ -72,14 +79,14 @@ pub async fn give_state(
         "partition_number",
         "scheduled_for",
     ];
-    Images::of(sql!("service/writes/work_rows/states.sql"), |give| {
-        give.bind(ids.to_vec()).bind(scheduled_for.to_vec())
-    })
-    .insert(
-        tx,
-        "give the rows their state",
-        "wh_inbox_state",
-        &Columns::Recorded(columns.map(str::to_owned).into()),
-    )
-    .await
+    statement(STATES)
+        .bind(ids.to_vec())
+        .bind(scheduled_for.to_vec())
+        .insert(
+            tx,
+            "give the rows their state",
+            "wh_inbox_state",
+            &Columns::Recorded(columns.map(str::to_owned).into()),
+        )
+        .await
 }

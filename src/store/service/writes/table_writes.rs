@@ -5,8 +5,12 @@ use std::collections::BTreeMap;
 use sqlx::FromRow;
 
 use crate::error::Result;
-use crate::store::postgres::batch::Inline;
 use crate::store::postgres::read::{ReadTx, read};
+use crate::store::postgres::statement::statement;
+
+queries! {
+    TABLE_WRITES = [sql!("service/writes/table_writes.sql")];
+}
 
 /// The tables that our changes are known to write. An undo restores them, or warns about what it can't restore.
 const EXPECTED: [&str; 14] = [
@@ -42,7 +46,7 @@ struct Count {
 impl TableWrites {
     pub async fn read(tx: &mut ReadTx<'_>) -> Result<Self> {
         let doing = "check which tables were written";
-        let [rows] = tx.batch(doing, [Inline::new(sql!("service/writes/table_writes.sql"))]).await?;
+        let [rows] = tx.batch(doing, [statement(TABLE_WRITES)]).await?;
         let counts: Vec<Count> = read(doing, &rows)?;
         let counting = counts.iter().all(|count| count.counting);
         let counts = counts.into_iter().filter_map(|count| count.name.zip(count.rows));

@@ -6,13 +6,45 @@ use sqlx::FromRow;
 use sqlx::types::Json;
 use uuid::Uuid;
 
+use super::rows::INSERT_NAMED;
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::session::{Access, Store};
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::columns::TableSql;
+
+queries! {
+    // The image of the trial's outbox row.
+    // $1 message id
+    ROW = ["SELECT pg_catalog.to_jsonb(w) AS image FROM wh_outbox AS w WHERE w.message_id = $1"];
+
+    // Recovers the trial's dead letter, in schemas since October 2026. No shape can stand in for a function, so this is
+    // a file of its own.
+    // $1 dead letter
+    RECOVER_IN_STORE = ["SELECT coalesce(wh_recover_dead_letter($1, 10000), false) AS done"],
+        needs: ["wh_dead_letters", "function wh_recover_dead_letter"];
+
+    // Recovers the trial's dead letter, in schemas from before October 2026.
+    // $1 dead letter
+    RECOVER = ["SELECT coalesce(recover_dead_letter($1), false) AS done"],
+        needs: ["wh_dead_letters", "function recover_dead_letter"];
+
+    // Moves the trial's row to the dead letters.
+    // $1 id for the new dead letter  $2 message id
+    MOVE = ["
+        SELECT move_to_dead_letters($1, 'wh_outbox', $2, 99, 'trial', NULL, 'trial') IS NOT NULL AS done"],
+        needs: ["function move_to_dead_letters"];
+
+    // The state of the trial's dead letter, and its outbox row if there is one.
+    // $1 dead letter
+    LOOK = ["
+        SELECT d.recovery_status, d.operator_disposition,
+               (SELECT pg_catalog.to_jsonb(w) FROM wh_outbox AS w WHERE w.message_id = d.source_id) AS image
+        FROM wh_dead_letters AS d
+        WHERE d.dead_letter_id = $1"],
+        needs: ["wh_dead_letters"];
+}
 
 impl AuditedTx<'_> {
     /// Fails if the schema has unknown objects and does not pass the trial. Call this before changing the service's
@@ -99,16 +131,12 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let (message, first, second) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
     let follows = tx.capabilities().recovery().follows_message;
     put_in(tx, message).await?;
-    let row = statement(sql!("service/writes/trial/row.sql")).bind(message);
+    let row = statement(ROW).bind(message);
     let RowImage { image: before } = tx.row("look at the row", row).await?;
     if !done(tx, to_dead_letters(first, message)).await? {
         return Ok(Some("a row was not moved to the dead letters".to_owned()));
     }
-    let recover = if follows {
-        sql!("service/writes/trial/recover_in_store.sql")
-    } else {
-        sql!("service/writes/trial/recover.sql")
-    };
+    let recover = if follows { RECOVER_IN_STORE } else { RECOVER };
     if !done(tx, statement(recover).bind(first)).await? {
         return Ok(Some("a dead letter was not recovered".to_owned()));
     }
@@ -158,17 +186,13 @@ async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
     });
     let columns: Vec<&str> =
         image.as_object().into_iter().flatten().map(|(column, _)| column.as_str()).collect();
-    let insert = TableSql::on(
-        concat!(sql!("service/writes/rows/named.sql"), sql!("service/writes/rows/put_in.sql")),
-        "wh_outbox",
-    )
-    .columns("", columns.into_iter());
-    let insert = insert.statement().bind(vec![message]).bind(vec![image.clone()]);
+    let insert = statement(INSERT_NAMED).on("wh_outbox").columns("", columns.into_iter());
+    let insert = insert.bind(vec![message]).bind(vec![image.clone()]);
     tx.ids::<Vec<_>>("try to put in a row", insert).await.map(drop)
 }
 
 fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement {
-    statement(sql!("service/writes/trial/move.sql")).bind(dead_letter).bind(message)
+    statement(MOVE).bind(dead_letter).bind(message)
 }
 
 async fn done(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
@@ -176,6 +200,6 @@ async fn done(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
 }
 
 async fn look(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<TrialState> {
-    let look = statement(sql!("service/writes/trial/look.sql")).bind(dead_letter);
+    let look = statement(LOOK).bind(dead_letter);
     tx.row("look at what came out", look).await
 }

@@ -9,7 +9,7 @@ use uuid::Uuid;
 
 use super::compared::{self, AssignedValues};
 use super::progress::{self, Progress};
-use super::rows::{self, Columns, Images};
+use super::rows::{self, Columns};
 use super::schedules::{self, SCHEDULE, reset};
 use super::{linked, replay};
 use crate::domain::tables::WorkTable;
@@ -17,12 +17,24 @@ use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::instant::image;
+use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::{columns, dead_letters};
 
+queries! {
+    TOUCHED = [sql!("service/writes/undo/touched.sql")];
+    OTHERS = [sql!("service/writes/undo/others.sql")];
+    FLAG_REWINDS = [sql!("service/writes/undo/flag_rewinds.sql")];
+    NO_LONGER_SUPERSEDED = [sql!("service/writes/undo/no_longer_superseded.sql"), rows::UPDATE],
+        tables: ["wh_dead_letters"];
+    UNOBSERVED = [sql!("service/writes/undo/unobserved.sql"), rows::UPDATE],
+        needs: ["wh_message_deduplication.observation_count"],
+        tables: ["wh_message_deduplication"];
+}
+
 /// Binds an operation and the ordinals of its items.
-pub(in crate::store) fn about(sql: &'static str, operation: Uuid, ordinals: &[i32]) -> Statement {
+pub(in crate::store) fn about(sql: Query, operation: Uuid, ordinals: &[i32]) -> Statement {
     statement(sql).bind(operation).bind(ordinals.to_vec())
 }
 
@@ -61,11 +73,7 @@ struct TouchedRows {
 }
 
 async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Result<Vec<TouchedRows>> {
-    tx.rows(
-        "look at what the operation did",
-        about(sql!("service/writes/undo/touched.sql"), operation, ordinals),
-    )
-    .await
+    tx.rows("look at what the operation did", about(TOUCHED, operation, ordinals)).await
 }
 
 /// The ordinals of the items whose dead letters are in `letters`.
@@ -94,10 +102,10 @@ pub async fn restore_rows(
     let restore = async |tx: &mut AuditedTx<'_>| {
         let renewed = inbox.iter().filter(|item| item.renewed).map(|item| (item.ordinal, json!({})));
         if renewed.clone().next().is_some() {
-            schedules::renew_from(tx, &Images::recorded(operation, renewed)).await?;
+            schedules::renew_from(tx, rows::recorded(operation, renewed)).await?;
         }
         let whole = ordinals.iter().filter(|ordinal| !stateless.contains_key(ordinal));
-        let before = Images::recorded(operation, whole.map(|&ordinal| (ordinal, columns.clone())));
+        let before = rows::recorded(operation, whole.map(|&ordinal| (ordinal, columns.clone())));
         before.update_work(tx, doing, table, &SCHEDULE).await
     };
     let given = |&(ordinal, message_id): &(i32, Uuid)| AssignedValues {
@@ -142,16 +150,21 @@ pub async fn put_back(
         given[time] = image(at);
         given
     };
-    let inserted = Images::recorded(operation, items.iter().map(|&(ordinal, _, at)| (ordinal, given(at))))
-        .insert(tx, "put the messages back", table.wh_name(), &columns)
-        .await?;
+    let inserted = rows::recorded_insert(
+        tx.capabilities(),
+        table.wh_name(),
+        operation,
+        items.iter().map(|&(ordinal, _, at)| (ordinal, given(at))),
+    )
+    .insert(tx, "put the messages back", table.wh_name(), &columns)
+    .await?;
     let mut letters = touched(tx, operation, &of_items).await?;
     letters.retain(|item| inserted.contains(&item.message_id));
     let removed = remove_letters(tx, &letters, table == WorkTable::Perspective).await?;
     if removed.len() != inserted.len() {
         return Err(Error::bug("a message went in whose dead letter could not be removed"));
     }
-    let others = about(sql!("service/writes/undo/others.sql"), operation, &of_items);
+    let others = about(OTHERS, operation, &of_items);
     let others = others.bind(inserted.iter().copied().collect::<Vec<_>>());
     let others: Vec<LinkedImage> = tx.rows("look at what the change settled", others).await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
@@ -160,7 +173,7 @@ pub async fn put_back(
         items.map(|&(ordinal, message_id, at)| AssignedValues { ordinal, message_id, columns: given(at) });
     compared::check_rows(tx, table, operation, items.collect()).await?;
     if table == WorkTable::Perspective && tx.capabilities().recovery().follows_message {
-        let flag = statement(sql!("service/writes/undo/flag_rewinds.sql"))
+        let flag = statement(FLAG_REWINDS)
             .bind(inserted.iter().copied().collect::<Vec<_>>())
             .bind(tx.capabilities().orders_by_version());
         tx.execute("flag the projections that have to rewind", flag).await?;
@@ -208,9 +221,14 @@ pub async fn take_out(
     if !recreate.is_empty() {
         let others = linked::look(tx, messages).await?;
         let columns = Columns::Recorded(columns::of_images(tx, operation, recreate).await?);
-        let letters = Images::recorded(operation, recreate.iter().map(|&ordinal| (ordinal, json!({}))))
-            .insert(tx, "make the dead letters anew", "wh_dead_letters", &columns)
-            .await?;
+        let letters = rows::recorded_insert(
+            tx.capabilities(),
+            "wh_dead_letters",
+            operation,
+            recreate.iter().map(|&ordinal| (ordinal, json!({}))),
+        )
+        .insert(tx, "make the dead letters anew", "wh_dead_letters", &columns)
+        .await?;
         recreated = ordinals_of_letters(&touched, &letters);
         linked::restore(tx, others).await?;
     }
@@ -238,19 +256,19 @@ pub async fn take_out(
     let superseded: Vec<Uuid> = of_taken().flat_map(|item| item.superseded.iter().copied()).collect();
     if !superseded.is_empty() {
         dead_letters::lock(tx, &superseded, true).await?;
-        Images::of(sql!("service/writes/undo/no_longer_superseded.sql"), |give| {
-            give.bind(operation).bind(items.clone())
-        })
-        .update(tx, "restore the older dead letters", "wh_dead_letters", &DECIDED)
-        .await?;
+        statement(NO_LONGER_SUPERSEDED)
+            .bind(operation)
+            .bind(items.clone())
+            .update(tx, "restore the older dead letters", "wh_dead_letters", &DECIDED)
+            .await?;
     }
     if table == WorkTable::Inbox && replay::counts_observations(tx) {
         replay::lock_observations(tx, &of_taken().map(|item| item.message_id).collect::<Vec<_>>()).await?;
-        Images::of(sql!("service/writes/undo/unobserved.sql"), |give| {
-            give.bind(operation).bind(items.clone())
-        })
-        .update(tx, "take back the observations", "wh_message_deduplication", &["observation_count"])
-        .await?;
+        statement(UNOBSERVED)
+            .bind(operation)
+            .bind(items.clone())
+            .update(tx, "take back the observations", "wh_message_deduplication", &["observation_count"])
+            .await?;
     }
     Ok(taken)
 }
@@ -298,7 +316,7 @@ async fn restore_letters(
     if items.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let letters = Images::recorded(operation, items.iter().map(|&ordinal| (ordinal, json!({}))))
+    let letters = rows::recorded(operation, items.iter().map(|&ordinal| (ordinal, json!({}))))
         .update(tx, "restore the dead letters", "wh_dead_letters", columns)
         .await?;
     let restored = ordinals_of_letters(&touched(tx, operation, items).await?, &letters);

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- Saves the state of dead letters in their members, and returns their new notes. Skips those that are held
 -- indefinitely, given up, recovered or recovering. The range is for the planner, as in unreserve.sql.
 -- $1 operation  $2 ordinals  $3 the first  $4 the last  $5 their dead letters, locked  $6 actor  $7 text of the note

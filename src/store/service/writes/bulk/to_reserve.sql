@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Claims the next members to reserve, skipping those that another session is working on.
 -- $1 operation  $2 first ordinal  $3 limit
 SELECT m.ordinal, m.id

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- Clears and returns the saved state of reserved members. The range is for the planner, which does not know how many
 -- members there are and would otherwise read them all.
 -- $1 operation  $2 these ordinals (null: as many as the limit says)  $3 limit

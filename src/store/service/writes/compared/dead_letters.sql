@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- Compares dead letters with the state in which an operation left them: as recorded, or with one more recovery after a
 -- replay. Incidental updates by the service, such as fingerprints (facts §3.1), are ignored. "due" is whether the
 -- service would recover the dead letter by itself once it is restored.

@@ -1,4 +1,3 @@
--- needs: wh_inbox, wh_inbox_state, whizbang_operator
 -- Like rows.sql, for both tables of a split inbox. It avoids `inbox_rows` because it compares whole table rows. If the
 -- state row was missing before, the change created one.
 -- $1 operation  $2 ordinals of its items  $3 values assigned to each beyond those in the record, if known

@@ -1,5 +1,3 @@
--- needs: whizbang_operator
--- tables: wh_outbox, wh_inbox, wh_perspective_events
 -- Compares work rows with the state in which an operation left them. After an update, only the recorded columns may
 -- differ from the before-image. After a replay, the row must be untried and at the recorded position. The same holds
 -- for an edit, under the new message id. A projection item's position is that of its event.

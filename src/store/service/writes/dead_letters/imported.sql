@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- then: service/writes/rows/put_in.sql on wh_dead_letters
 -- Images of exported dead letters. With $2, unsettled ones are held, because the table's trigger notifies every
 -- instance of the service, which would then recover them.
 -- $1 lines  $2 hold  $3 actor  $4 text of the note

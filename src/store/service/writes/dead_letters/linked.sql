@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Images, without bodies, of the dead letters that a new one for these messages would settle (facts §1.9). The source
 -- tables are listed because they lead the index on (source_table, source_id, ..).
 -- $1 messages

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- The finished dead letters among the ids. Excludes those whose envelope or metadata is JSON null, which older versions
 -- of this program could not restore.
 -- $1 ids

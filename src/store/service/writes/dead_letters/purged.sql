@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- Dead letters as recorded by a purge, and whether they can be restored. "fields" lists recorded fields that the table
 -- has no column for.
 -- $1 purge  $2 dead letters  $3 service

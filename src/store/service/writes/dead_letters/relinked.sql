@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- Images that restore dead letters settled by a newer one, unless somebody has made a decision on them since.
 -- $1 their images
 WITH given AS MATERIALIZED (

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- The dead letter columns that operators and recovery change. An undo uses them to detect later changes.
 -- $1 ids
 SELECT d.dead_letter_id AS id, d.next_recovery_at, jsonb_build_object(

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- The columns of a decision that the service's functions do not write. The functions report nothing, so this covers
 -- only rows that reached the expected status. If only the service can put inbox messages back, a requested retry
 -- (disposition 1) resets the recovery attempts, because a dead letter with none left would be held immediately.

@@ -1,4 +1,3 @@
--- needs: whizbang_operator, wh_dead_letters
 -- When dead letters were due before we held them or gave them up, according to the before-image. Skips those that we or
 -- the service have made due again since. Undone operations are ignored.
 -- $1 ids  $2 service

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Gives up the dead letters that are still in the expected state, and returns their ids.
 -- $1 ids  $2 expected status  $3 expected disposition
 SELECT d.dead_letter_id AS id, mark_dead_letter_permanently_failed(d.dead_letter_id)

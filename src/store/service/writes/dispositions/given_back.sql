@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- Images that restore reserved dead letters, keeping any notes added since. Skips those with a later decision, such as
 -- an indefinite hold.
 -- $1 dead letters  $2 the saved state of each

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- Images that append a line to the notes of dead letters.
 -- $1 ids  $2 actor  $3 text of the note
 WITH given AS MATERIALIZED (

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- Schedules recovery of the dead letters that are still in the expected state, and returns their ids.
 -- $1 ids  $2 expected status  $3 expected disposition  $4 when each is to be recovered (null: now)
 SELECT d.dead_letter_id AS id,

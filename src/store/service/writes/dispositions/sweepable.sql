@@ -1,4 +1,3 @@
--- needs: wh_dead_letters
 -- The dead letters among the ids that the service's generation sweep would take (facts §3.1).
 -- $1 ids  $2 generation  $3 statuses that the sweep leaves alone
 SELECT d.dead_letter_id AS id

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- Images that imitate the service's generation sweep (facts §3.1) on the dead letters it would take, plus a note.
 -- $1 ids  $2 generation  $3 statuses that the sweep leaves alone  $4 actor  $5 text of the note
 WITH given AS MATERIALIZED (

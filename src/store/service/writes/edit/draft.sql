@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- then: service/writes/rows/put_in.sql on wh_dead_letters
 -- A temporary copy of a dead letter with a new message id and body, to be replayed. If the body names the old id, it
 -- gets the new one. Yields no row if the original's body has changed since the edit began.
 -- $1 dead letter  $2 id of the copy  $3 new message id  $4 old body  $5 new body

@@ -1,4 +1,3 @@
--- needs: wh_collective_apply_progress
 -- Makes these rows the only progress rows of the events. A row that is not abandoned belongs to a running handler and stays.
 -- $1 events  $2 their rows
 WITH wanted AS (

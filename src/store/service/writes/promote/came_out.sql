@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, wh_outbox, wh_inbox, wh_perspective_events
--- with: service/writes/promote/promoted.sql
 -- Returns one row for each promoted message that differs from the plan.
 -- $3 whether the service settles older linked dead letters (facts §1.9)
 SELECT found.id, found.wrong

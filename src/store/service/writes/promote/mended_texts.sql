@@ -1,6 +1,3 @@
--- needs: function compute_dead_letter_fingerprint
--- with: service/writes/promote/promoted.sql
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- New dead letters with the errors of their rows.
 , given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
 -- The new dead letters of a promote, each with the recorded row that it was made of. The table is compared too, because
 -- one message id can be in two of them (facts §6.24).
 -- $1 operation  $2 the new dead letters

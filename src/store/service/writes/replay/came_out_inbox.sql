@@ -1,4 +1,3 @@
--- needs: wh_inbox, wh_dead_letters
 -- Like came_out_outbox.sql, for the inbox, whose positions the service assigns. It reads a row and its state apart,
 -- because it also checks that the two agree.
 -- $1 dead letters  $2 the time that each message gets  $3 no positions

@@ -1,5 +1,3 @@
--- needs: wh_inbox, wh_inbox_state.recovered_from_dead_letter_id, wh_dead_letters
--- with: service/writes/replay/replayed.sql
 -- Like came_out_linked_outbox.sql, for the inbox.
 SELECT found.id, found.wrong
 FROM (

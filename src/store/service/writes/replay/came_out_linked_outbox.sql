@@ -1,4 +1,3 @@
--- needs: wh_outbox.recovered_from_dead_letter_id, wh_dead_letters, wh_event_store
 -- Extra checks after the service's own recovery. Returns one row for each message that differs from the plan.
 -- $1 dead letters
 SELECT found.id, found.wrong

@@ -1,4 +1,3 @@
--- needs: wh_perspective_events.recovered_from_dead_letter_id, wh_dead_letters
 -- Like came_out_linked_outbox.sql, for projections.
 -- $1 dead letters
 SELECT found.id, found.wrong

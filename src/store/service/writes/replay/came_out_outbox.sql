@@ -1,4 +1,3 @@
--- needs: wh_outbox, wh_dead_letters
 -- Returns one row for each replayed message that differs from the plan. Values that the dead letter lacks come from
 -- other sources.
 -- $1 dead letters  $2 the time that each message gets  $3 its position

@@ -1,6 +1,3 @@
--- needs: function wh_recover_dead_letter
--- with: service/writes/replay/replayed.sql
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- Completes the envelopes of outbox dead letters, so that the service's recovery restores whole messages. Those from
 -- before October 2026 have only the body (facts §1.9). A replayed message waits neither for its old schedule nor for
 -- coalescing.

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- with: service/replay/asked.sql
 -- Locks the rows that candidates.sql finds, and returns the streams of outbox messages. It never waits, so the order
 -- does not matter.
 -- $2 there is an index on the source

@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, function schedule_next_dead_letter_attempt
 -- Makes dead letters pending, because the service recovers no others. Pending ones change only if $2 is set.
 -- $1 dead letters  $2 make them due now
 SELECT schedule_next_dead_letter_attempt(d.dead_letter_id, now())

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- Adds a note to dead letters that a replay gave up, in the same form as decided.sql.
 -- $1 dead letters  $2 the one replayed instead of each  $3 operation
 WITH given AS MATERIALIZED (

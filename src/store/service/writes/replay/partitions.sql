@@ -1,4 +1,3 @@
--- needs: wh_active_streams, wh_outbox, wh_perspective_events.partition_number, function compute_partition
 -- The partitions that the service assigned to streams, and the underlying hashes. Skips partition 0, which earlier
 -- recoveries assigned to every message.
 SELECT stream.partition_number, compute_partition(stream.id, 2147483647) AS hash

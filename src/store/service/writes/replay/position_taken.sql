@@ -1,4 +1,3 @@
--- needs: wh_outbox.recovered_from_dead_letter_id, wh_outbox.emission_position, wh_dead_letters
 -- Messages that share a position with another waiting message of their stream, which leaves their order undefined.
 -- $1 dead letters
 SELECT d.dead_letter_id AS id, 'another message has its place in the stream now, and only the tail is free' AS wrong

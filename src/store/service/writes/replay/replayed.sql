@@ -1,4 +1,3 @@
--- needs: wh_dead_letters, wh_event_store, whizbang_operator, function compute_partition
 -- The dead letters to replay, with the values for their work rows. Precedes every statement that names this file in its
 -- `with:` line, and is evaluated only once per row.
 --

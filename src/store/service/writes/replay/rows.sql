@@ -1,5 +1,3 @@
--- with: service/writes/replay/replayed.sql
--- then: service/writes/rows/put_in.sql on wh_outbox, service/writes/rows/put_in.sql on wh_inbox, service/writes/rows/put_in.sql on wh_perspective_events, service/writes/rows/put_in_inbox.sql
 -- The work rows for replayed dead letters, in stream order. Each table takes the columns that it has. A projection item
 -- is positioned by its event, not by its time.
 , given AS MATERIALIZED (

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- Images that mark dead letters as recovered, as the service's own recovery does (facts §3.1).
 -- $1 dead letters whose messages were put back
 WITH given AS MATERIALIZED (

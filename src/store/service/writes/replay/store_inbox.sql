@@ -1,5 +1,3 @@
--- needs: wh_inbox_state.recovered_from_dead_letter_id, function store_inbox_messages
--- with: service/writes/replay/replayed.sql
 -- Puts dead letters back into the inbox as the service would (facts §3.4, §3.5), when no instance is alive to do it.
 -- $7 number of partitions
 , stored AS MATERIALIZED (

@@ -1,5 +1,3 @@
--- needs: wh_inbox, wh_inbox_state
--- tables: wh_inbox
 -- Like lock.sql, for a split inbox: first the inbox rows, then their state rows if they have any (facts §5).
 -- $1 keys
 WITH inbox AS MATERIALIZED (

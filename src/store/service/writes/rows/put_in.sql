@@ -1,4 +1,3 @@
--- tables: wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_dead_letters
 -- Inserts rows from their images, skipping existing ones, and returns the new keys. Follows a file as give.sql does.
 INSERT INTO {table} ({columns})
 SELECT {values}

@@ -1,5 +1,3 @@
--- needs: wh_inbox, wh_inbox_state
--- tables: wh_inbox
 -- Like put_in.sql, for both tables of a split inbox. A row without its state row is never claimed (facts §1.3).
 , inserted AS (
     INSERT INTO wh_inbox ({columns})

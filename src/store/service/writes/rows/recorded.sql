@@ -1,5 +1,3 @@
--- needs: whizbang_operator
--- then: service/writes/rows/give.sql, service/writes/rows/put_in.sql, service/writes/rows/put_in_inbox.sql
 -- The before-images of an operation's items, with overrides.
 -- $1 operation  $2 ordinals of its items  $3 the overrides of each, by column
 WITH given AS MATERIALIZED (

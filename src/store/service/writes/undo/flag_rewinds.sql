@@ -1,4 +1,3 @@
--- needs: wh_perspective_cursors
 -- Flags the projections whose cursors are past these items, with the earliest late event as the trigger. The service's
 -- store does this for a late item, but a plain INSERT does not (facts §1.5).
 -- $1 projection items  $2 events are ordered by version rather than by id

@@ -1,5 +1,3 @@
--- needs: wh_dead_letters, whizbang_operator
--- then: service/writes/rows/give.sql on wh_dead_letters
 -- Images that restore dead letters superseded by a replay, unless they have a later decision or note.
 -- $1 operation  $2 ordinals of its items
 WITH given AS MATERIALIZED (

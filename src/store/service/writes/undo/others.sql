@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- The before-images of older dead letters that the service settled when their messages were promoted.
 -- $1 operation  $2 ordinals of its items  $3 the messages
 SELECT other.image

@@ -1,4 +1,3 @@
--- needs: whizbang_operator
 -- The rows that an operation's items changed. "handed_over": the service was asked to put the message back. "renewed":
 -- the row got a new received_at. "stateless": the inbox row had no state row. "superseded": the dead letters given up
 -- with it.

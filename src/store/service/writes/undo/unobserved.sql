@@ -1,5 +1,3 @@
--- needs: wh_message_deduplication.observation_count, whizbang_operator
--- then: service/writes/rows/give.sql on wh_message_deduplication
 -- Images that revert the observation counted by a replay, unless the message was seen again since.
 -- $1 operation  $2 ordinals of its items
 WITH given AS MATERIALIZED (

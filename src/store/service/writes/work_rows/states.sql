@@ -1,5 +1,3 @@
--- needs: wh_inbox, wh_inbox_state, function compute_partition
--- then: service/writes/rows/put_in.sql on wh_inbox_state
 -- The state rows that inbox rows lack, without which nothing can claim them (facts §1.3).
 -- $1 ids  $2 the schedule of each
 WITH given AS (

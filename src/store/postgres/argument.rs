@@ -1,0 +1,136 @@
+//! Decides which values may be written into SQL text.
+//!
+//! Only the type decides. Ids, numbers, booleans, times and our own `&'static str` have a literal. A `String` or JSON
+//! may have come from a user or from the database, so it has none and is always bound as a parameter.
+
+use serde_json::Value;
+use sqlx::postgres::types::PgInterval;
+use sqlx::types::Json;
+use uuid::Uuid;
+
+use super::instant;
+use crate::domain::tools::instant::Instant;
+
+/// Longer arrays are bound, because the server reads them faster in binary.
+const LONGEST_ARRAY: usize = 256;
+
+/// A value that a statement can take.
+pub(in crate::store) trait Argument {
+    /// The value as an SQL expression without its type, or `None` if it has to be bound.
+    fn literal(&self) -> Option<String>;
+}
+
+/// The name of the transaction's service. It comes from the catalog, so its literal only refers to a setting.
+#[derive(Clone, Debug, sqlx::Type)]
+#[sqlx(transparent, no_pg_array)]
+pub(in crate::store) struct ServiceName(pub(super) String);
+
+impl Argument for ServiceName {
+    fn literal(&self) -> Option<String> {
+        Some("current_setting('whizbang.service')".to_owned())
+    }
+}
+
+/// A string constant that works regardless of `standard_conforming_strings`.
+pub(super) fn constant(text: &str) -> String {
+    format!("E'{}'", text.replace('\\', r"\\").replace('\'', "''"))
+}
+
+macro_rules! displayed {
+    ($($type:ty),+) => {
+        $(impl Argument for $type {
+            fn literal(&self) -> Option<String> {
+                Some(constant(&self.to_string()))
+            }
+        })+
+    };
+}
+
+displayed!(bool, i32, i64, f64, Uuid, &'static str);
+
+impl Argument for Instant {
+    fn literal(&self) -> Option<String> {
+        instant::image(*self).as_str().map(constant)
+    }
+}
+
+impl Argument for PgInterval {
+    fn literal(&self) -> Option<String> {
+        let Self { months, days, microseconds } = self;
+        Some(constant(&format!("{months} months {days} days {microseconds} microseconds")))
+    }
+}
+
+impl Argument for String {
+    fn literal(&self) -> Option<String> {
+        None
+    }
+}
+
+impl Argument for Value {
+    fn literal(&self) -> Option<String> {
+        None
+    }
+}
+
+impl<T> Argument for Json<T> {
+    fn literal(&self) -> Option<String> {
+        None
+    }
+}
+
+impl<T: Argument> Argument for Option<T> {
+    fn literal(&self) -> Option<String> {
+        self.as_ref().map_or_else(|| Some("NULL".to_owned()), T::literal)
+    }
+}
+
+impl<T: Argument> Argument for &[T] {
+    fn literal(&self) -> Option<String> {
+        if self.len() > LONGEST_ARRAY {
+            return None;
+        }
+        let elements: Option<Vec<String>> = self.iter().map(T::literal).collect();
+        Some(format!("ARRAY[{}]", elements?.join(",")))
+    }
+}
+
+impl<T: Argument> Argument for Vec<T> {
+    fn literal(&self) -> Option<String> {
+        self.as_slice().literal()
+    }
+}
+
+impl<T: Argument> Argument for &Vec<T> {
+    fn literal(&self) -> Option<String> {
+        self.as_slice().literal()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn text_and_json_from_outside_have_no_literal() {
+        assert_eq!("a".to_owned().literal(), None);
+        assert_eq!(Some(vec![Some("a".to_owned())]).literal(), None);
+        assert_eq!(json!(1).literal(), None);
+        assert_eq!(vec![Json(1)].literal(), None);
+        assert!(!ServiceName("orders".to_owned()).literal().unwrap().contains("orders"));
+    }
+
+    #[test]
+    fn absent_values_have_a_literal_whatever_their_type() {
+        assert_eq!(None::<String>.literal().unwrap(), "NULL");
+        assert_eq!(Vec::<Value>::new().literal().unwrap(), "ARRAY[]");
+    }
+
+    #[test]
+    fn long_arrays_are_bound() {
+        assert_eq!(vec![Some(-1), None].literal().unwrap(), "ARRAY[E'-1',NULL]");
+        assert_eq!(vec![Uuid::nil(); LONGEST_ARRAY + 1].literal(), None);
+    }
+}

@@ -1,1 +1,0 @@
-SAVEPOINT within; SET LOCAL statement_timeout = '500ms'

@@ -1,0 +1,28 @@
+//! Shows the tests the SQL that a declared query turns into.
+
+use uuid::Uuid;
+
+use super::capabilities::Capabilities;
+use super::shapes::fit;
+use crate::store::postgres::depth::Cut;
+use crate::store::postgres::query::Query;
+use crate::store::postgres::statement::{Statement, statement};
+
+impl Query {
+    /// The SQL that is sent to this schema. `table` is one of [`tables`](Self::tables), with all of its columns.
+    pub fn sql_for(self, schema: &Capabilities, table: Option<&str>) -> String {
+        self.on_all_columns(schema, table).fitted(fit, schema)
+    }
+
+    /// Like [`sql_for`](Self::sql_for), if only a part of a very large table is read.
+    pub fn bounded_sql_for(self, schema: &Capabilities, table: Option<&str>) -> String {
+        let cut = Cut { column: "stream_id", operator: "<", edge: Uuid::max() };
+        self.on_all_columns(schema, table).up_to(Some(cut)).fitted(fit, schema)
+    }
+
+    fn on_all_columns(self, schema: &Capabilities, table: Option<&str>) -> Statement {
+        let Some(table) = table else { return statement(self) };
+        let on_table = statement(self).on(table).held(false);
+        on_table.columns("state_", schema.columns("wh_inbox_state")).columns("", schema.columns(table))
+    }
+}
