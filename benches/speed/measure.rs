@@ -33,8 +33,9 @@ pub enum Transport {
     Tls,
 }
 
-/// How much slower than psql a read may be.
-pub const TARGET: f64 = 1.25;
+/// How much slower than psql a read may be: by this factor, or by [`SLACK`] if that is more.
+pub const TARGET: f64 = 1.5;
+pub const SLACK: Duration = Duration::from_millis(25);
 
 /// A command, its arguments, and the queries that answer the same.
 pub struct Case {

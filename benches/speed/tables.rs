@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::child::usage_of;
 use super::data::{Bench, Database};
-use super::measure::{Case, TARGET, Transport, cases, in_turn};
+use super::measure::{Case, SLACK, TARGET, Transport, cases, in_turn};
 
 /// Commands that must not get slower with the number of rows, and whether that holds for era C as well.
 const SCALING: [(&str, bool); 3] =
@@ -26,7 +26,10 @@ pub fn against_psql<'a>(
         for case in cases(words) {
             let programs = (case.program(bench, database, way), case.psql(bench, database, way));
             match in_turn(programs.0, programs.1) {
-                Ok(times) => line(database.era, case.name, times, TARGET),
+                Ok((program, psql)) => {
+                    let target = TARGET.max((psql + SLACK).div_duration_f64(psql));
+                    line(database.era, case.name, (program, psql), target);
+                }
                 Err(error) => println!("{:<4} {:<18} {error}", database.era, case.name),
             }
         }

@@ -18,7 +18,7 @@ use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeFlags;
 use crate::store::ReadTx;
 use crate::store::record::bulk::Members;
-use crate::store::record::undo::{LastChange, last_change, unfinished};
+use crate::store::record::undo::{LastChange, last_change};
 
 // Shared with `operation undo`, where the id is required.
 #[derive(Args, Clone, Debug)]
@@ -115,8 +115,7 @@ impl Undo {
 /// Finds the current actor's last change.
 async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
     let actor = context.actor()?.name;
-    let read =
-        async |tx: &mut ReadTx<'_>| Ok((last_change(tx, &actor).await?, unfinished(tx, &actor).await?));
+    let read = async |tx: &mut ReadTx<'_>| last_change(tx, &actor).await;
     let (last, unfinished) = context.store.read(read).await?;
     // Operation ids sort by time. If the unfinished operation is itself the last change, `check` reports that instead.
     if let Some(later) = unfinished.filter(|id| last.is_none_or(|last| last.id < *id)) {

@@ -163,11 +163,14 @@ fn the_layers_of_the_store_use_only_those_below_them() {
 }
 
 /// The only statements that change rows in the service's tables.
-const CHANGES: [&str; 4] = [
+const CHANGES: [&str; 7] = [
+    "service/writes/progress/write.sql",
+    "service/writes/purges::ERASE",
     "service/writes/rows/give.sql",
     "service/writes/rows/put_in.sql",
     "service/writes/rows/put_in_inbox.sql",
     "service/writes/rows::REMOVE",
+    "service/writes/undo/flag_rewinds.sql",
 ];
 
 /// The only statements that lock rows in the service's tables. Locking needs the same privileges as changing.

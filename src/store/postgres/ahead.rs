@@ -41,6 +41,11 @@ impl ReadTx<'_> {
         self.answers.0.extend(answered.filter(|(_, question)| question.asks()).map(|(answer, _)| answer));
     }
 
+    /// Drops the prefetched results. What was read before a lock or a change says nothing about the time after it.
+    pub(in crate::store) fn forget_prefetched(&mut self) {
+        self.answers.0.clear();
+    }
+
     fn text_of(&self, question: &Statement) -> Option<String> {
         self.wire(question.clone()).text().map(str::to_owned)
     }

@@ -12,7 +12,7 @@ use super::read::ReadTx;
 use super::statement::{Bound, Statement, Wire};
 use crate::error::Result;
 
-/// Settings and savepoint commands that have not been sent yet. They go with the next statement that travels as text.
+/// Settings, savepoints and notifications that have not been sent yet. They go with the next statement that travels as text.
 ///
 /// Nothing that can fail belongs here, because its error would be blamed on another statement.
 #[derive(Default)]
@@ -72,6 +72,15 @@ impl ReadTx<'_> {
         let rows: u64 = replies.iter().map(|reply| reply.changed).sum();
         debug!(rows, elapsed = ?begun.elapsed(), "{doing}");
         Ok(replies)
+    }
+
+    /// Runs a statement that can't fail and whose result is not needed. If it goes as text, it waits for the next one.
+    pub(in crate::store) async fn enqueue(&mut self, doing: &str, statement: Statement) -> Result<()> {
+        match self.wire(statement.clone()) {
+            Wire::Text(text) => self.queue.push(text),
+            Wire::Bound(_) => drop(self.run(doing, vec![statement]).await?),
+        }
+        Ok(())
     }
 
     pub(super) fn wire(&self, statement: Statement) -> Wire {

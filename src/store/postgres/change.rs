@@ -6,7 +6,6 @@ use std::ops::{Deref, DerefMut};
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::ahead::Answers;
 use super::read::ReadTx;
 use super::session::Trust;
 use super::statement::Statement;
@@ -166,8 +165,7 @@ impl<'c> AuditedTx<'c> {
         self.attempts += 1;
         let savepoint = format!("SAVEPOINT attempt_{}", self.attempts);
         self.read.queue.push(savepoint.clone());
-        // What was prefetched before a change says nothing about the time after it.
-        self.read.answers = Answers::default();
+        self.forget_prefetched();
         match work(self).await {
             Ok(value) => {
                 self.read.queue.push_for_later(format!("RELEASE {savepoint}"));

@@ -101,6 +101,10 @@ impl Statement {
         self.query.is_some_and(|query| query.tables.contains(&table))
     }
 
+    pub(in crate::store) fn ends_in(&self, part: &str) -> bool {
+        self.sql.ends_with(part)
+    }
+
     /// Whether the statement changes a setting of the transaction.
     pub(super) fn sets(&self) -> bool {
         self.query.is_some_and(|query| query.name == LIMIT.name)

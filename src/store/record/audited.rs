@@ -200,6 +200,7 @@ impl Store {
         require_service(tx.capabilities(), schema.as_deref())?;
         tx.capabilities().require_approvals()?;
         let value = work(&mut tx).await?;
+        tx.flush("finish the change").await?;
         if tx.mode == Mode::DryRun {
             sqlx::raw_sql("SET CONSTRAINTS ALL IMMEDIATE")
                 .execute(&mut *tx.read.connection)

@@ -2,7 +2,7 @@
 
 use uuid::Uuid;
 
-use crate::domain::tables::WorkTable;
+use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::statement::statement;
@@ -13,11 +13,12 @@ queries! {
         tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
 
     // Records complete dead letters as the before-images of items.
-    // $1 operation  $2 ordinals of the items  $3 their ids  $4 the tables that the messages came from
+    // $1 operation  $2 ordinals of the items  $3 their ids  $4 the tables that the messages came from (null: as stored)
     DEAD_LETTERS = ["
         INSERT INTO whizbang_operator.items
             (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, before)
-        SELECT $1, item.ordinal, item.id::text, item.source_table, d.source_id, d.dead_letter_id, d.stream_id, to_jsonb(d)
+        SELECT $1, item.ordinal, item.id::text, coalesce(item.source_table, d.source_table), d.source_id,
+               d.dead_letter_id, d.stream_id, to_jsonb(d)
         FROM unnest($2::int[], $3::uuid[], $4::text[]) AS item (ordinal, id, source_table)
         JOIN wh_dead_letters AS d ON d.dead_letter_id = item.id"],
         needs: ["wh_dead_letters"];
@@ -43,6 +44,11 @@ pub async fn of_dead_letters(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, String
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, ..)| *ordinal).collect::<Vec<_>>())
         .bind(items.iter().map(|(_, id, _)| *id).collect::<Vec<_>>())
-        .bind(items.iter().map(|(.., table)| table.clone()).collect::<Vec<_>>());
+        .bind(items.iter().map(|(.., table)| known_name(table)).collect::<Vec<_>>());
     tx.execute("record the dead letters as they were", record).await.map(drop)
+}
+
+/// Our own copy of a table's name, which saves the round trip of binding it.
+fn known_name(table: &str) -> Option<&'static str> {
+    SourceTable::ALL.into_iter().map(SourceTable::name).find(|name| *name == table)
 }

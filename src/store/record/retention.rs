@@ -12,8 +12,9 @@ use uuid::Uuid;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     PARTS = [sql!("record/retention/parts.sql")];
@@ -137,8 +138,10 @@ pub async fn prune(
 
 /// Returns `None` if nothing was pruned, or if our schema predates pruning.
 pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Pruned>> {
-    if !tx.capabilities().operator_retention {
-        return Ok(None);
-    }
-    tx.optional("look at what was pruned", statement(PRUNED).bind(operation)).await
+    tx.optional("look at what was pruned", ask_pruned(tx, operation)).await
+}
+
+/// The query behind [`pruned`], for prefetching.
+pub fn ask_pruned(tx: &ReadTx<'_>, operation: Uuid) -> Statement {
+    statement(if tx.capabilities().operator_retention { PRUNED } else { NOTHING }).bind(operation)
 }

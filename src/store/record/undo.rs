@@ -12,22 +12,15 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::writes::undo::{about, ordinals};
 
 queries! {
     ITEMS = [sql!("record/undo/items.sql")];
-    LAST_CHANGE = [sql!("record/undo/last_change.sql")];
-
-    // An actor's last operation that still has work left.
-    // $1 actor  $2 service
-    UNFINISHED = ["
-        SELECT o.operation_id AS id
-        FROM whizbang_operator.operations AS o
-        WHERE o.actor = $1 AND o.service = $2 AND o.state IN ('planned', 'running') AND o.settled_at IS NULL AND o.pending > 0
-        ORDER BY o.started_at DESC, o.operation_id DESC
-        LIMIT 1"];
-
+    LAST_CHANGE = [
+        "SELECT last.id, last.is_older, (", sql!("record/undo/unfinished.sql"), ") AS unfinished",
+        "FROM (SELECT) AS one LEFT JOIN (", sql!("record/undo/last_change.sql"), ") AS last ON true"
+    ];
     EVENTS_ADDED = [sql!("record/undo/events_added.sql")];
     REWINDS = [sql!("record/undo/rewinds.sql")];
 }
@@ -91,32 +84,30 @@ pub async fn done(
     ids: &[Uuid],
     by_message: bool,
 ) -> Result<Vec<DoneItem>> {
-    let find = statement(ITEMS).bind(operation).bind(ids.to_vec()).bind(by_message);
-    tx.rows("look at what the operation did", find).await
+    tx.rows("look at what the operation did", ask_done(operation, ids, by_message)).await
+}
+
+/// The query behind [`done`], for prefetching.
+pub fn ask_done(operation: Uuid, ids: &[Uuid], by_message: bool) -> Statement {
+    statement(ITEMS).bind(operation).bind(ids).bind(by_message)
 }
 
 /// The change that `undo` reverts when it is given no id.
-#[derive(Clone, Copy, Debug, FromRow)]
+#[derive(Clone, Copy, Debug)]
 pub struct LastChange {
     pub id: Uuid,
     /// Whether the actor made a later change, for example one that was already undone.
     pub is_older: bool,
 }
 
-/// The actor's last change to the service that is neither an undo nor undone. It may not be undoable.
-pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<LastChange>> {
+/// The actor's last change to the service that is neither an undo nor undone, and their last operation that is still
+/// waiting or was interrupted. The change may not be undoable.
+pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<(Option<LastChange>, Option<Uuid>)> {
     tx.capabilities().require_approvals()?;
-    let service = tx.capabilities().service.clone();
-    let find = statement(LAST_CHANGE).bind(actor.to_owned()).bind(service);
-    tx.optional("look for the last change", find).await
-}
-
-/// The actor's last operation on the service that is still waiting or was interrupted.
-pub async fn unfinished(tx: &mut ReadTx<'_>, actor: &str) -> Result<Option<Uuid>> {
-    let service = tx.capabilities().service.clone();
-    let find = statement(UNFINISHED).bind(actor.to_owned()).bind(service);
-    let found: Vec<Uuid> = tx.ids("look for what is left to do", find).await?;
-    Ok(found.first().copied())
+    let find = statement(LAST_CHANGE).bind(actor.to_owned()).bind(tx.service());
+    let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
+        tx.row("look for the last change", find).await?;
+    Ok((id.zip(is_older).map(|(id, is_older)| LastChange { id, is_older }), unfinished))
 }
 
 /// The items whose events the service added to the event store during recovery.

@@ -253,7 +253,11 @@ pub(in crate::store) async fn of_images(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<BTreeSet<String>> {
-    let look = statement(IMAGE_COLUMNS).bind(operation).bind(ordinals.to_vec());
-    let keys: Vec<Key> = tx.rows("look at what was recorded", look).await?;
+    let keys: Vec<Key> = tx.rows("look at what was recorded", ask_of_images(operation, ordinals)).await?;
     Ok(keys.into_iter().map(|row| row.key).collect())
+}
+
+/// The query behind [`of_images`], for prefetching.
+pub(in crate::store) fn ask_of_images(operation: Uuid, ordinals: &[i32]) -> Statement {
+    statement(IMAGE_COLUMNS).bind(operation).bind(ordinals)
 }

@@ -20,6 +20,7 @@ use crate::domain::order::TimeOrder;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{Decoded, ReadTx, Unreadable};
 use crate::store::postgres::statement::{Statement, statement};
 
@@ -179,7 +180,7 @@ pub async fn of_same_messages(
     ids: &[Uuid],
 ) -> Result<(Vec<DeadLetter>, Vec<UnreadableLetter>)> {
     tx.capabilities().require_dead_letters()?;
-    let find = statement(CANDIDATES).bind(ids.to_vec()).bind(tx.capabilities().dead_letter_source_index());
+    let find = ask_same_messages(tx, ids);
     let (mut letters, mut unreadable) = (Vec::new(), Vec::new());
     for (about, row) in tx.keyed("find the dead letters", DEAD_LETTER, find).await? {
         match row {
@@ -188,6 +189,21 @@ pub async fn of_same_messages(
         }
     }
     Ok((letters, unreadable))
+}
+
+fn ask_same_messages(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
+    statement(CANDIDATES).bind(ids).bind(tx.capabilities().dead_letter_source_index())
+}
+
+/// The queries behind [`of_same_messages`] and [`put_back_before`], for prefetching.
+pub fn ask_history(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
+    let put_back = if tx.capabilities().recovery().follows_message { PUT_BACK } else { NOTHING };
+    vec![ask_same_messages(tx, ids), statement(put_back).bind(ids)]
+}
+
+/// The queries behind [`named`] and [`back_in_work`], for prefetching.
+pub fn ask_state(ids: &[Uuid]) -> [Statement; 2] {
+    [by_id(ids.to_vec(), Ids::DeadLetters), statement(BACK_IN_WORK).bind(ids)]
 }
 
 /// Finds the dead letters whose message is already in the table that they would return to.

@@ -107,5 +107,5 @@ pub(in crate::store) async fn queued(committed: &mut AuditedTx<'_>, limits: Limi
 
 async fn notify(tx: &mut AuditedTx<'_>, payload: &'static str, instances: &[Uuid]) -> Result<()> {
     let notify = statement(INSTANCES).bind(payload).bind(instances.to_vec());
-    tx.execute("notify the instances", notify).await.map(drop)
+    tx.enqueue("notify the instances", notify).await
 }

@@ -50,7 +50,12 @@ pub async fn of_dead_letters(tx: &mut ReadTx<'_>, ids: Vec<Uuid>) -> Result<Evid
     if ids.is_empty() {
         return Ok(EvidenceById::new());
     }
-    read(tx, statement(OF_DEAD_LETTERS).bind(ids)).await
+    read(tx, ask_of_dead_letters(&ids)).await
+}
+
+/// The query behind [`of_dead_letters`], for prefetching.
+pub fn ask_of_dead_letters(ids: &[Uuid]) -> Statement {
+    statement(OF_DEAD_LETTERS).bind(ids)
 }
 
 /// `lines` are dead letters as JSON that fits the table.

@@ -5,8 +5,9 @@ use std::time::Duration;
 use sqlx::FromRow;
 
 use crate::error::{Error, Result};
+use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     // Reads one of the service's settings.
@@ -29,11 +30,8 @@ struct Setting {
 /// number of days is a configuration error.
 pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let days = |days: u64| Duration::from_secs(days.saturating_mul(DAY));
-    if !tx.capabilities().table("wh_settings") {
-        return Ok(days(STUCK_INBOX_RETENTION_DAYS));
-    }
-    let find = statement(VALUE).bind(INBOX_RETENTION);
-    let setting: Option<Setting> = tx.optional("read the service's settings", find).await?;
+    let setting: Option<Setting> =
+        tx.optional("read the service's settings", ask_inbox_retention(tx)).await?;
     let Some(Setting { value }) = setting else { return Ok(days(STUCK_INBOX_RETENTION_DAYS)) };
     value.trim().parse().map(days).map_err(|_| {
         Error::config(format!(
@@ -41,4 +39,9 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
         ))
         .hint(format!("set {INBOX_RETENTION} in wh_settings to a whole number of days"))
     })
+}
+
+/// The query behind [`stuck_inbox_retention`], for prefetching.
+pub fn ask_inbox_retention(tx: &ReadTx<'_>) -> Statement {
+    statement(if tx.capabilities().table("wh_settings") { VALUE } else { NOTHING }).bind(INBOX_RETENTION)
 }

@@ -15,11 +15,14 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::ReadTx;
+use crate::store::Statement;
 use crate::store::record::retention as retained;
 use crate::store::record::undo::{self, DoneItem};
 use crate::store::service::rerun::EvidenceById;
+use crate::store::service::rerun::ask_of_dead_letters;
 use crate::store::service::service_settings;
 use crate::store::service::writes::compared::{self, ByOrdinal, RowDifference};
+use crate::store::service::{dead_letters, instances};
 
 /// A recorded item, with the current state of its rows.
 #[derive(Clone, Debug)]
@@ -55,6 +58,9 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
             if items.len() > 1 { items.remove(next) } else { items[next].clone() }
         }));
     }
+    let mut questions = Drift::questions(tx, chosen.iter().flatten(), options);
+    questions.push(retained::ask_pruned(tx, options.operation));
+    tx.foresee(questions).await;
     let drift = Drift::read(tx, chosen.iter().flatten(), options).await?;
     let pruned = retained::pruned(tx, options.operation).await?;
     let planned = ids.iter().zip(chosen).map(|(&id, done)| {
@@ -76,6 +82,8 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
 }
 
 pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result<Vec<Planned<Item>>> {
+    let done = undo::ask_done(options.operation, ids, options.method.by_message());
+    tx.foresee(vec![done, service_settings::ask_inbox_retention(tx)]).await;
     let mut planned = find(tx, ids, options).await?;
     let retention = service_settings::stuck_inbox_retention(tx).await?;
     let young = tx.now().saturating_sub(retention / 2);
@@ -122,6 +130,13 @@ async fn check_rerun(tx: &mut ReadTx<'_>, planned: &mut [Planned<Item>], options
         facts.done.dead_letter_id.filter(|_| runs && facts.letter_here && item.objections.is_empty())
     };
     let letters: Vec<Option<Uuid>> = planned.iter().map(letter).collect();
+    let ids: Vec<Uuid> = letters.iter().copied().flatten().collect();
+    if !ids.is_empty() {
+        let mut questions = dead_letters::ask_history(tx, &ids);
+        questions.extend(dead_letters::ask_state(&ids));
+        questions.extend([instances::ask(tx), ask_of_dead_letters(&ids)]);
+        tx.foresee(questions).await;
+    }
     let evidence = rerun::check_dead_letters(tx, planned, route, letter).await?;
     object_to_second_run(tx, planned, &letters, &evidence, options.action).await?;
 
@@ -172,6 +187,22 @@ struct Drift {
 }
 
 impl Drift {
+    /// The queries behind [`read`](Self::read), for prefetching.
+    fn questions<'d>(
+        tx: &ReadTx<'_>,
+        items: impl Iterator<Item = &'d DoneItem> + Clone,
+        options: Options,
+    ) -> Vec<Statement> {
+        let rows = WorkTable::ALL.into_iter().filter(|_| options.method.has_row()).map(Some);
+        let letters = (options.method != UndoMethod::Row).then_some(None);
+        let ask = |table: Option<WorkTable>| {
+            let of_table = items.clone().filter(|done| table.is_none() || done.work_table == table);
+            let ordinals: Vec<i32> = of_table.map(|done| done.ordinal).collect();
+            (!ordinals.is_empty()).then(|| compared::ask(tx, table, options.operation, &ordinals))
+        };
+        rows.chain(letters).filter_map(ask).collect()
+    }
+
     async fn read(
         tx: &mut ReadTx<'_>,
         items: impl Iterator<Item = &DoneItem> + Clone,
@@ -354,6 +385,7 @@ async fn object_to_second_run(
         return Ok(());
     }
     let mut found = disposition::find(tx, &ids, false).await?;
+    tx.foresee(dead_letters::ask_history(tx, &ids)).await;
     handover::object(tx, &mut found, evidence).await?;
     let mut objections: BTreeMap<Uuid, Vec<Objection>> =
         found.into_iter().map(|item| (item.named, item.objections)).collect();

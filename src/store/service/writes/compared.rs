@@ -60,6 +60,12 @@ pub async fn dead_letters(
     compare(tx, dead_letters_sql(), operation, ordinals, Vec::new()).await
 }
 
+/// The queries behind [`rows`] and [`dead_letters`], for prefetching. `table` is `None` for dead letters.
+pub fn ask(tx: &ReadTx<'_>, table: Option<WorkTable>, operation: Uuid, ordinals: &[i32]) -> Statement {
+    let sql = table.map_or_else(dead_letters_sql, |table| rows_sql(tx, table));
+    sql.bind(operation).bind(ordinals).bind(Vec::<Value>::new())
+}
+
 fn dead_letters_sql() -> Statement {
     statement(DEAD_LETTERS).on("wh_dead_letters")
 }

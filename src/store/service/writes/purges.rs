@@ -86,7 +86,8 @@ pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) ->
     let progress = progress_to_restore(tx, purged).await?;
     let ordinals: Vec<i32> = purged.iter().map(|purged| purged.ordinal).collect();
     let columns = Columns::Recorded(columns::of_images(tx, purge, &ordinals).await?);
-    let restored = rows::recorded(purge, ordinals.iter().map(|&ordinal| (ordinal, json!({}))))
+    let items = ordinals.iter().map(|&ordinal| (ordinal, json!({})));
+    let restored = rows::recorded_insert(tx.capabilities(), "wh_dead_letters", purge, items)
         .insert(tx, "restore the dead letters", "wh_dead_letters", &columns)
         .await?;
     linked::restore(tx, others).await?;

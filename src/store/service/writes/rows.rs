@@ -93,6 +93,7 @@ impl Statement {
         table: &str,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
+        debug_assert!(self.ends_in(UPDATE), "the query is no update");
         let present = tx.capabilities().columns(table).filter(|column| columns.contains(column));
         let update = self.on(table).columns("", present);
         tx.ids(doing, update).await
@@ -122,6 +123,8 @@ impl Statement {
         writes: &Columns,
     ) -> Result<BTreeSet<Uuid>> {
         let schema = tx.capabilities();
+        let ending = if is_split(schema, table) { INSERT_SPLIT } else { INSERT };
+        debug_assert!(self.ends_in(ending), "the query is no insert into {table}");
         let insert = self
             .on(table)
             .columns("state_", writes.of(schema, "wh_inbox_state"))
@@ -160,6 +163,7 @@ pub(in crate::store) async fn lock(
         return Ok(BTreeSet::new());
     }
     let sql = if is_split(tx.capabilities(), table) { LOCK_INBOX } else { LOCK };
+    tx.forget_prefetched();
     tx.ids(doing, statement(sql).on(table).held(wait).bind(keys)).await
 }
 

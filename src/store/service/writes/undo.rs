@@ -142,6 +142,17 @@ pub async fn put_back(
     reset_attempts: bool,
 ) -> Result<BTreeSet<Uuid>> {
     let of_items: Vec<i32> = items.iter().map(|(ordinal, ..)| *ordinal).collect();
+    let others = |messages: &BTreeSet<Uuid>| {
+        about(OTHERS, operation, &of_items).bind(messages.iter().copied().collect::<Vec<_>>())
+    };
+    // Our record doesn't change here, so its reads share a trip.
+    let all = items.iter().map(|(_, message, _)| *message).collect();
+    tx.foresee(vec![
+        columns::ask_of_images(operation, &of_items),
+        about(TOUCHED, operation, &of_items),
+        others(&all),
+    ])
+    .await;
     let columns = Columns::Recorded(columns::of_images(tx, operation, &of_items).await?);
     let time = if table == WorkTable::Inbox { "received_at" } else { "created_at" };
     // Rows return without a lease, at the position that the plan chose.
@@ -164,9 +175,7 @@ pub async fn put_back(
     if removed.len() != inserted.len() {
         return Err(Error::bug("a message went in whose dead letter could not be removed"));
     }
-    let others = about(OTHERS, operation, &of_items);
-    let others = others.bind(inserted.iter().copied().collect::<Vec<_>>());
-    let others: Vec<LinkedImage> = tx.rows("look at what the change settled", others).await?;
+    let others: Vec<LinkedImage> = tx.rows("look at what the change settled", others(&inserted)).await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
     let items = items.iter().filter(|(_, message, _)| inserted.contains(message));
     let items =

@@ -1,0 +1,7 @@
+-- An actor's last operation that still has work left.
+-- $1 actor  $2 service
+SELECT o.operation_id AS id
+FROM whizbang_operator.operations AS o
+WHERE o.actor = $1 AND o.service = $2 AND o.state IN ('planned', 'running') AND o.settled_at IS NULL AND o.pending > 0
+ORDER BY o.started_at DESC, o.operation_id DESC
+LIMIT 1
