@@ -4,6 +4,7 @@ use clap::{CommandFactory, Parser, Subcommand};
 
 use crate::commands;
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::program;
 use crate::error::{Error, ExitStatus, Result};
 use crate::globals::Globals;
@@ -146,16 +147,16 @@ impl Command {
     }
 
     /// Runs a command on the database.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let may_read_a_part = self.may_read_a_part();
         if may_read_a_part {
             let for_people = context.console.layout().is_for_people() && !matches!(self, Self::Metrics(_));
             commands::depth::choose(context, for_people)?;
         }
         match Box::pin(self.dispatch(context)).await {
-            Ok(status) => {
+            Ok(conclusion) => {
                 commands::depth::warn(context);
-                Ok(status)
+                Ok(conclusion)
             }
             Err(error) if may_read_a_part => Err(commands::depth::suggest_quick(context, error)),
             Err(error) => Err(error),
@@ -185,18 +186,18 @@ impl Command {
         )
     }
 
-    async fn dispatch(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    async fn dispatch(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
-            Self::Overview(command) => command.run(context).await,
-            Self::Find(command) => command.run(context).await,
-            Self::Poison(command) => command.run(context).await,
-            Self::Classify(command) => command.run(context).await,
-            Self::Backlog(command) => command.run(context).await,
-            Self::Check(command) => command.run(context).await,
-            Self::Metrics(command) => command.run(context).await,
-            Self::Watch(command) => command.run(context).await,
+            Self::Overview(command) => command.run(context).await.map(Conclusion::from),
+            Self::Find(command) => command.run(context).await.map(Conclusion::from),
+            Self::Poison(command) => command.run(context).await.map(Conclusion::from),
+            Self::Classify(command) => command.run(context).await.map(Conclusion::from),
+            Self::Backlog(command) => command.run(context).await.map(Conclusion::from),
+            Self::Check(command) => command.run(context).await.map(Conclusion::from),
+            Self::Metrics(command) => command.run(context).await.map(Conclusion::from),
+            Self::Watch(command) => command.run(context).await.map(Conclusion::from),
             Self::Stream(command) => command.run(context).await,
-            Self::Message(command) => command.run(context).await,
+            Self::Message(command) => command.run(context).await.map(Conclusion::from),
             Self::Dlq(command) => command.run(context).await,
             Self::Promote(command) => command.run(context).await,
             Self::Park(command) => command.run(context).await,
@@ -205,16 +206,16 @@ impl Command {
             Self::Release(command) => command.run(context).await,
             Self::Replay(command) => command.run(context).await,
             Self::Undo(command) => command.run(context).await,
-            Self::Runbook(command) => command.run(context, Cli::command()).await,
+            Self::Runbook(command) => command.run(context, Cli::command()).await.map(Conclusion::from),
             Self::Saga(command) => command.run(context).await,
-            Self::Reconcile(command) => command.run(context).await,
+            Self::Reconcile(command) => command.run(context).await.map(Conclusion::from),
             Self::Operation(command) => command.run(context).await,
             Self::Audit(command) => command.run(context).await,
-            Self::Report(command) => command.run(context).await,
-            Self::Invariant(command) => command.run(context).await,
+            Self::Report(command) => command.run(context).await.map(Conclusion::from),
+            Self::Invariant(command) => command.run(context).await.map(Conclusion::from),
             Self::Finding(command) => command.run(context).await,
             Self::Policy(command) => command.run(context).await,
-            Self::Doctor(command) => command.run(context).await,
+            Self::Doctor(command) => command.run(context).await.map(Conclusion::from),
             Self::Migrate(command) => command.run(context).await,
             Self::Config(_) | Self::Completions(_) | Self::Man(_) | Self::Demo(_) | Self::Help(_) => {
                 Err(Error::bug("a command that needs no database asked for one"))

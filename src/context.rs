@@ -1,7 +1,5 @@
 //! The context of a database command: console, settings, store, clock and actor.
 
-use uuid::Uuid;
-
 use crate::domain::change::Actor;
 use crate::domain::printed::{Command, command};
 use crate::domain::tools::instant::Instant;
@@ -22,34 +20,6 @@ pub struct Context<'a> {
     pub argv: Vec<String>,
     /// Whether the clock is given (WHIZBANG_NOW) rather than taken from the server.
     pub clock_is_given: bool,
-    /// The operation id of the latest change, if it changed anything.
-    pub made: Option<Uuid>,
-    /// The result of the latest dry run.
-    pub previewed: Option<Previewed>,
-}
-
-/// The numbers of a dry run.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Previewed {
-    /// Items that would be changed, including those that there was no time to judge.
-    pub ready: u64,
-    /// Items that exist but would be left alone.
-    pub skipped: u64,
-    /// Ids that name nothing.
-    pub unknown: u64,
-    /// The operation that `undo` chose, because it was given no id.
-    pub last_change: Option<Uuid>,
-}
-
-impl Previewed {
-    /// The service does not have what the command is about.
-    pub const NOT_HERE: Self = Self { unknown: 1, ..Self::ready(0) };
-    /// The service has it, but would leave it alone.
-    pub const SKIPPED: Self = Self { skipped: 1, ..Self::ready(0) };
-
-    pub const fn ready(ready: u64) -> Self {
-        Self { ready, skipped: 0, unknown: 0, last_change: None }
-    }
 }
 
 impl Context<'_> {

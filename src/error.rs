@@ -91,11 +91,12 @@ pub struct Error {
     message: String,
     hints: Vec<String>,
     source: Option<anyhow::Error>,
+    not_found: bool,
 }
 
 impl Error {
     pub fn new(status: ExitStatus, message: impl Into<String>) -> Self {
-        Self { status, message: message.into(), hints: Vec::new(), source: None }
+        Self { status, message: message.into(), hints: Vec::new(), source: None, not_found: false }
     }
 
     /// Exit code 2: the command line is wrong.
@@ -111,6 +112,11 @@ impl Error {
     /// Exit code 6: the state of the rows does not allow it.
     pub fn conflict(message: impl Into<String>) -> Self {
         Self::new(ExitStatus::Conflict, message)
+    }
+
+    /// Exit code 6: the database does not have what the command is about. Another one in a fleet may.
+    pub fn not_found(message: impl Into<String>) -> Self {
+        Self { not_found: true, ..Self::conflict(message) }
     }
 
     /// Exit code 7: the schema lacks what the command needs.
@@ -163,6 +169,10 @@ impl Error {
         self.status
     }
 
+    pub fn is_not_found(&self) -> bool {
+        self.not_found
+    }
+
     pub fn hints(&self) -> &[String] {
         &self.hints
     }
@@ -187,7 +197,7 @@ impl From<anyhow::Error> for Error {
             Some(inner) => (inner.status, inner.hints.clone()),
             None => (ExitStatus::Failed, Vec::new()),
         };
-        Self { status, message: error.to_string(), hints, source: Some(error) }
+        Self { status, message: error.to_string(), hints, source: Some(error), not_found: false }
     }
 }
 

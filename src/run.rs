@@ -115,7 +115,7 @@ fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: 
     }
     let is_doctor = matches!(command, Command::Doctor(_));
     let is_overview = matches!(command, Command::Overview(_));
-    launch.run(console, async |context| match command.run(context).await {
+    launch.run(console, async |context| match command.run(context).await.map(|ended| ended.status) {
         Err(error) if is_overview => Err(welcome(error, &context.settings.target)),
         // `doctor` includes this warning in its report.
         Ok(status) if !is_doctor => {

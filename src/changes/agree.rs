@@ -7,20 +7,27 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::settings::Sourced;
 use crate::ui::{self, Console};
 
-/// Gets approval to change `ready` of `all` items, and returns whether there was a prompt.
+/// Asks whether to change `ready` of `matched` items.
+pub(super) struct Question<'a> {
+    pub action: Action,
+    pub service: &'a str,
+    pub ready: u64,
+    pub matched: u64,
+}
+
+/// Gets the operator's approval, and returns whether there was a prompt.
 ///
 /// `describe_change` is called only if there is a prompt. Fails (5) if the operator declines or nobody can be asked.
-pub fn agree(
+pub(super) fn agree(
     context: &mut Context<'_>,
-    action: Action,
-    schema: &str,
+    question: &Question<'_>,
     yes: bool,
-    (ready, all): (usize, usize),
     describe_change: impl FnOnce(&mut Console),
 ) -> Result<bool> {
+    let Question { action, service, ready, matched } = *question;
     if context.settings.is_production() {
         let target = &context.settings.target;
-        context.console.warn(&format!("production: {target}, schema {schema}"));
+        context.console.warn(&format!("production: {target}, schema {service}"));
     } else if let Some(Sourced { value: profile, origin }) = &context.settings.overridden_production_profile {
         let target = &context.settings.target;
         context.console.warn(&format!(
@@ -32,7 +39,7 @@ pub fn agree(
         Approval::Missing => Err(missing(action)),
         Approval::Ask => {
             describe_change(context.console);
-            let question = format!("{} {ready} of {all}?", action.name());
+            let question = format!("{} {ready} of {matched}?", action.name());
             let yes = if context.settings.is_production() {
                 let database = context.settings.target.database.value.clone();
                 ui::type_to_confirm(

@@ -18,7 +18,7 @@ use crate::store::{AuditedTx, ReadTx};
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Terms<'a> {
     /// The override flags.
-    pub given: &'a [&'static str],
+    pub overrides: &'a [&'static str],
     /// How many of the ids have to name a row.
     pub expected: Option<u64>,
     /// The items that the operator saw as refused before agreeing to the others.
@@ -35,7 +35,7 @@ pub struct Forecast {
 pub trait AnyVerb {
     fn action(&self) -> Action;
     fn begin(&self, table: Option<WorkTable>);
-    fn given(&self) -> Vec<&'static str>;
+    fn overrides(&self) -> Vec<&'static str>;
     fn parameters(&self) -> Value;
     fn chunk(&self, capabilities: &Capabilities) -> u32;
     fn is_shared(&self) -> bool;
@@ -68,8 +68,8 @@ impl<V: Verb> AnyVerb for V {
         Verb::begin(self, table);
     }
 
-    fn given(&self) -> Vec<&'static str> {
-        Verb::given(self)
+    fn overrides(&self) -> Vec<&'static str> {
+        Verb::overrides(self)
     }
 
     fn parameters(&self) -> Value {
@@ -95,7 +95,7 @@ impl<V: Verb> AnyVerb for V {
             let mut planned = self.plan(tx, ids).await?;
             let subjects = if describe { self.subjects(tx, &planned).await? } else { BTreeMap::new() };
             items::object_to_count(&mut planned, terms.expected);
-            self.judge_batch(&mut planned, terms.given);
+            self.judge_batch(&mut planned, terms.overrides);
             Ok(Forecast { items: planned.into_iter().map(|item| item.map_facts(drop)).collect(), subjects })
         })
     }

@@ -6,12 +6,12 @@ use std::time::{Duration, Instant as Clock};
 
 use uuid::Uuid;
 
+use super::Subject;
 use super::outcome::{done, malformed, refused};
 use super::report::FEW;
 use super::requirements::Requirements;
 use super::trial::Trial;
 use super::warnings::Warnings;
-use super::{Chosen, Subject};
 use crate::changes::any_verb::{AnyVerb, Forecast, Terms};
 use crate::domain::change::{Action, ItemResult, Outcome, Planned};
 use crate::domain::failure_reason::FailureReason;
@@ -78,7 +78,7 @@ impl Group {
 }
 
 pub(super) struct JudgeOptions<'a> {
-    pub given: &'a [&'static str],
+    pub overrides: &'a [&'static str],
     /// The result of the dry run's rolled-back attempt.
     pub trial: &'a Trial,
     /// Whether a prompt about a single item follows, where a yes can override some objections. For several items, a yes
@@ -98,17 +98,19 @@ impl Assessment {
     pub async fn of_named(
         tx: &mut ReadTx<'_>,
         verb: &dyn AnyVerb,
-        (ids, chosen): (&[Uuid], &Chosen),
+        ids: &[Uuid],
+        not_ids: &[String],
         options: &JudgeOptions<'_>,
         expected: Option<u64>,
     ) -> Result<Self> {
-        let mut assessment = Self { members: (ids.len() + chosen.malformed.len()) as u64, ..Self::default() };
-        let forecast =
-            verb.forecast(tx, ids, Terms { given: options.given, expected, left_out: &[] }, true).await?;
+        let mut assessment = Self { members: (ids.len() + not_ids.len()) as u64, ..Self::default() };
+        let forecast = verb
+            .forecast(tx, ids, Terms { overrides: options.overrides, expected, left_out: &[] }, true)
+            .await?;
         assessment.judge(forecast, options, usize::MAX);
         assessment.count_subjects();
         assessment.judged = assessment.members;
-        assessment.items.extend(chosen.malformed.iter().map(|word| malformed(word)));
+        assessment.items.extend(not_ids.iter().map(|word| malformed(word)));
         Ok(assessment)
     }
 
@@ -116,7 +118,8 @@ impl Assessment {
     pub async fn of_members(
         tx: &mut AuditedTx<'_>,
         verb: &dyn AnyVerb,
-        (members, canary): (&Members, usize),
+        members: &Members,
+        canary: usize,
         options: &JudgeOptions<'_>,
         progress: &Progress,
     ) -> Result<Self> {
@@ -149,7 +152,7 @@ impl Assessment {
             }
             from = next;
             verb.begin(claim.table);
-            let terms = Terms { given: options.given, ..Terms::default() };
+            let terms = Terms { overrides: options.overrides, ..Terms::default() };
             let forecast = verb.forecast(tx, &claim.ids, terms, count <= FEW as u64).await?;
             assessment.judge(forecast, options, PORTION as usize);
             progress.set(assessment.judged);
@@ -192,21 +195,22 @@ impl Assessment {
 
     /// Adds a batch of items, and keeps up to `most` outcomes in total.
     fn judge(&mut self, Forecast { items, subjects }: Forecast, options: &JudgeOptions<'_>, most: usize) {
-        let JudgeOptions { given, trial, asked } = options;
+        let JudgeOptions { overrides, trial, asked } = options;
         self.subjects.extend(subjects.into_iter().map(|(id, subject)| (id.to_string(), subject)));
         for item in &items {
             self.judged += 1;
-            let tried = trial.outcome(item.named).filter(|_| item.ready(given));
-            let granted_by_yes = if *asked { granted_by_yes(item, given) } else { Vec::new() };
+            let tried = trial.outcome(item.named).filter(|_| item.ready(overrides));
+            let granted_by_yes = if *asked { granted_by_yes(item, overrides) } else { Vec::new() };
             let mut outcome = match tried {
                 Some(tried) => tried.clone(),
-                None if item.ready(given) || !granted_by_yes.is_empty() => {
+                None if item.ready(overrides) || !granted_by_yes.is_empty() => {
                     done(item, item.effect.clone(), serde_json::Value::Null)
                 }
-                None => refused(item, given),
+                None => refused(item, overrides),
             };
             if !granted_by_yes.is_empty() {
-                let against: Vec<String> = item.standing(given).map(|found| found.message.clone()).collect();
+                let against: Vec<String> =
+                    item.standing(overrides).map(|found| found.message.clone()).collect();
                 if self.with_a_yes.0 == 0 {
                     self.with_a_yes.1 = against.join("; ");
                 }
@@ -217,7 +221,7 @@ impl Assessment {
             if outcome.result == ItemResult::Done {
                 // An operator who overrides with a flag gets the same explanation as one who is prompted.
                 let allowed: Vec<String> =
-                    item.overridden(given).map(|found| found.message.clone()).collect();
+                    item.overridden(overrides).map(|found| found.message.clone()).collect();
                 self.warnings.add(item.named, item.warnings.iter().chain(&allowed));
                 outcome.warnings.extend(allowed);
             }
@@ -225,8 +229,8 @@ impl Assessment {
                 let code = outcome.code.as_deref().unwrap_or_default();
                 *self.tried.entry(format!("{code}: {}", outcome.message)).or_default() += 1;
             } else {
-                self.requirements.add(item, given);
-                self.count_objections(item, given, *asked);
+                self.requirements.add(item, overrides);
+                self.count_objections(item, overrides, *asked);
             }
             if self.items.len() < most {
                 self.items.push(outcome);
@@ -234,13 +238,13 @@ impl Assessment {
         }
     }
 
-    fn count_objections<F>(&mut self, item: &Planned<F>, given: &[&'static str], asked: bool) {
+    fn count_objections<F>(&mut self, item: &Planned<F>, overrides: &[&'static str], asked: bool) {
         for objection in &item.objections {
-            if let Some(flag) = objection.flag.filter(|flag| given.contains(flag)) {
+            if let Some(flag) = objection.flag.filter(|flag| overrides.contains(flag)) {
                 *self.overridden.entry((objection.code, flag)).or_default() += 1;
             }
         }
-        for objection in item.decisive(given) {
+        for objection in item.decisive(overrides) {
             let flag = match objection.flag {
                 Some(_) if asked && objection.ask => " (a yes allows it)".to_owned(),
                 Some(flag) => format!(" ({flag} overrides)"),
@@ -363,7 +367,16 @@ impl Assessment {
         lines
     }
 
-    pub fn warnings(&self) -> Vec<Group> {
+    /// The warnings as sentences, each with the number of items.
+    pub fn warning_lines(&self) -> Vec<String> {
+        let line = |Group { value, span, at_least, .. }: Group| {
+            let at_least = if at_least { "at least " } else { "" };
+            format!("{at_least}{} {}: {value}", span.count, if span.count == 1 { "item" } else { "items" })
+        };
+        self.warnings().into_iter().map(line).collect()
+    }
+
+    fn warnings(&self) -> Vec<Group> {
         let at_least = self.judged < self.members;
         let warning = |what: String, count| Group::new("warning", what, count);
         let overridden = self.overridden.iter();
@@ -377,13 +390,13 @@ impl Assessment {
 }
 
 /// The flags that a yes would grant, if they are enough to make the item ready.
-fn granted_by_yes<F>(item: &Planned<F>, given: &[&'static str]) -> Vec<&'static str> {
-    if item.ready(given) {
+fn granted_by_yes<F>(item: &Planned<F>, overrides: &[&'static str]) -> Vec<&'static str> {
+    if item.ready(overrides) {
         return Vec::new();
     }
     let granted_by_yes: Vec<&'static str> =
-        item.standing(given).filter(|found| found.ask).filter_map(|found| found.flag).collect();
-    if item.ready(&[given, &granted_by_yes].concat()) { granted_by_yes } else { Vec::new() }
+        item.standing(overrides).filter(|found| found.ask).filter_map(|found| found.flag).collect();
+    if item.ready(&[overrides, &granted_by_yes].concat()) { granted_by_yes } else { Vec::new() }
 }
 
 /// Groups the members: the total, then by table, reason and type. If `kinds` is empty, there is only the total

@@ -1,6 +1,6 @@
 //! Operations that are too large for one transaction. Their members are frozen in a plan and changed in chunks.
 //!
-//! `operation apply` rebuilds the verb from the recorded `parameters()` and `given()`, so these must hold all that it
+//! `operation apply` rebuilds the verb from the recorded `parameters()` and `overrides()`, so these must hold all that it
 //! needs.
 //!
 //! To avoid deadlocks, every chunk locks in the same order: the operation (shared), its members, the rows of the
@@ -11,6 +11,7 @@ pub mod flags;
 pub mod pace;
 mod second_connection;
 
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 pub use self::chunks::apply;
@@ -20,6 +21,17 @@ use crate::context::Context;
 use crate::error::Result;
 use crate::store::Request;
 use crate::store::record::bulk::Attribution;
+
+/// What every plan records besides its pace and the options of its verb.
+#[derive(Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct PlanOptions {
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub reserve: bool,
+    /// The warnings that the planner saw, for whoever approves or applies the plan.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+}
 
 /// Holds the dead letters of a planned operation until their turn comes.
 pub async fn reserve(context: &mut Context<'_>, request: &Request) -> Result<()> {

@@ -16,7 +16,7 @@ pub(super) async fn change<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     claim: &Claim,
-    Terms { given, expected, left_out }: Terms<'_>,
+    Terms { overrides, expected, left_out }: Terms<'_>,
     on_locked: OnLocked,
 ) -> Result<Vec<Outcome>> {
     let Claim { ordinals, ids, table } = claim;
@@ -35,10 +35,10 @@ pub(super) async fn change<V: Verb>(
             item.objections.insert(0, Objection::new("gone", "another session took the row away meanwhile"));
         }
     }
-    object_to_left_out(&mut planned, given, left_out);
+    object_to_left_out(&mut planned, overrides, left_out);
     // Only ready items need their locks, so an item that is refused anyway gets no objection for a lock.
     for item in &mut planned {
-        if item.ready(given) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
+        if item.ready(overrides) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
             item.objections.push(locked::objection("another session holds a lock on the row"));
         }
     }
@@ -53,13 +53,13 @@ pub(super) async fn change<V: Verb>(
         tx.begin_chunk(first);
     }
     object_to_count(&mut planned, expected);
-    verb.judge_batch(&mut planned, given);
+    verb.judge_batch(&mut planned, overrides);
     let ready: Vec<(i32, &Planned<V::Facts>)> =
-        ordinals.iter().copied().zip(&planned).filter(|(_, item)| item.ready(given)).collect();
+        ordinals.iter().copied().zip(&planned).filter(|(_, item)| item.ready(overrides)).collect();
     let mut changed = apply_each(tx, verb, &ready).await?.into_iter();
     let mut outcomes = Vec::with_capacity(planned.len());
     for (nth, item) in planned.iter().enumerate() {
-        let outcome = if item.ready(given) { changed.next() } else { Some(refused(item, given)) };
+        let outcome = if item.ready(overrides) { changed.next() } else { Some(refused(item, overrides)) };
         let mut outcome =
             outcome.ok_or_else(|| Error::bug(format!("{} lost an item", verb.action().name())))?;
         if deferred.contains(&nth) {
@@ -103,8 +103,8 @@ async fn apply<V: Verb>(
 
 /// Keeps refusing what the operator saw as refused. Its reason may have passed while the prompt was open, but a yes
 /// covers only what was shown to change.
-fn object_to_left_out<F>(planned: &mut [Planned<F>], given: &[&'static str], left_out: &[Outcome]) {
-    for item in planned.iter_mut().filter(|item| item.ready(given)) {
+fn object_to_left_out<F>(planned: &mut [Planned<F>], overrides: &[&'static str], left_out: &[Outcome]) {
+    for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
         let named = item.named.to_string();
         // A filter can match one id in two tables.
         let is_item = |shown: &&Outcome| {
@@ -136,7 +136,7 @@ pub(super) async fn change_all(
     verb: &dyn super::any_verb::AnyVerb,
     ids: &[Uuid],
 ) -> Result<Vec<Outcome>> {
-    let terms = Terms { given: &verb.given(), ..Terms::default() };
+    let terms = Terms { overrides: &verb.overrides(), ..Terms::default() };
     let outcomes = verb.change(tx, &Claim::named(ids), terms, OnLocked::Wait).await?;
     match outcomes.iter().find(|outcome| outcome.result != ItemResult::Done) {
         Some(left) => Err(Error::conflict(format!("{}: {}", left.named, left.message))),

@@ -1,20 +1,22 @@
 //! The engine behind every change: plan, approval, the change under locks, record and report.
 //!
-//! A [`Verb`] supplies the facts about the rows, the objections and the write. Everything else is shared.
+//! A [`Verb`] supplies the facts about the rows, the objections and the write. Everything else is shared. A change that
+//! is not about rows of the service is a [`OneStep`].
 
 mod agree;
 mod any_verb;
+pub mod approver;
 mod assessment;
 pub mod bulk;
 mod chosen;
 mod closing;
 mod items;
 mod locked;
+mod one_step;
 mod outcome;
 pub mod report;
 mod requirements;
 mod run;
-pub mod second_person;
 pub mod selection;
 mod side_effects;
 mod subject;
@@ -28,11 +30,12 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
-pub use self::agree::agree;
 pub use self::chosen::Chosen;
 pub use self::closing::follow_up;
 pub use self::locked::{Locks, OnLocked};
-pub use self::outcome::{HANDED_OVER, done, moved, status};
+pub use self::one_step::{OneStep, Prompt};
+pub use self::outcome::{HANDED_OVER, done, moved};
+pub use self::requirements::{check_expected, warn_of_unused};
 pub use self::run::run;
 pub use self::subject::Subject;
 use crate::context::Context;
@@ -59,7 +62,7 @@ pub trait Verb {
     fn begin(&self, _table: Option<WorkTable>) {}
 
     /// The override flags that the operator gave.
-    fn given(&self) -> Vec<&'static str>;
+    fn overrides(&self) -> Vec<&'static str>;
 
     /// The options to record. After `plan` has run, these are the resolved values.
     fn parameters(&self) -> Value {
@@ -75,7 +78,7 @@ pub trait Verb {
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Self::Facts>>>;
 
     /// Adds the notes that depend on which other items change too. Called once, after all objections are known.
-    fn judge_batch(&self, _planned: &mut [Planned<Self::Facts>], _given: &[&'static str]) {}
+    fn judge_batch(&self, _planned: &mut [Planned<Self::Facts>], _overrides: &[&'static str]) {}
 
     /// The default number of items in one transaction.
     fn chunk(&self, _capabilities: &Capabilities) -> u32 {
@@ -139,6 +142,21 @@ pub async fn as_part(
     request.actor.within = Some(whole.operation_id);
     let work = async |tx: &mut AuditedTx<'_>| items::change_all(tx, verb, &ids).await;
     context.store.mutate(&request, Mode::Apply, work).await
+}
+
+/// A request for a new operation, which selects nothing yet.
+pub fn new_request(context: &Context<'_>, action: Action, why: &ActionReason) -> Result<Request> {
+    Ok(Request {
+        operation_id: Uuid::now_v7(),
+        action,
+        actor: context.actor()?,
+        reason: why.reason.clone(),
+        ticket: why.ticket.clone(),
+        selection: json!({}),
+        parameters: json!({}),
+        argv: context.argv.clone(),
+        named: Vec::new(),
+    })
 }
 
 /// Takes the reason from the flags or else from the environment. A missing reason is a usage error.

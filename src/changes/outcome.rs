@@ -41,8 +41,8 @@ pub fn moved<F>(item: &Planned<F>) -> Outcome {
 }
 
 /// The outcome of an item with objections. Override flags are named only if they would help.
-pub(super) fn refused<F>(item: &Planned<F>, given: &[&'static str]) -> Outcome {
-    let objections = item.decisive(given);
+pub(super) fn refused<F>(item: &Planned<F>, overrides: &[&'static str]) -> Outcome {
+    let objections = item.decisive(overrides);
     let reasons: Vec<String> = objections
         .iter()
         .map(|objection| match objection.flag {
@@ -69,13 +69,8 @@ pub(super) fn refused_by_server<F>(item: &Planned<F>, why: &Error) -> Outcome {
 /// The outcome of an argument that is not an id.
 pub(super) fn malformed(word: &str) -> Outcome {
     Outcome {
-        named: word.to_owned(),
-        target: None,
-        result: ItemResult::Failed,
         code: Some("malformed-id".to_owned()),
-        message: "this is not an id".to_owned(),
-        warnings: Vec::new(),
-        after: Value::Null,
+        ..Outcome::new(word, ItemResult::Failed, "this is not an id")
     }
 }
 

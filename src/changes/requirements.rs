@@ -1,13 +1,15 @@
-//! The closing lines of a dry run, which say what the real run would need.
+//! What a change needs before it may run, and the closing lines of a dry run, which say so.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::domain::change::Planned;
+use crate::domain::change::{Action, Planned};
+use crate::domain::printed::command;
+use crate::error::{Error, ExitStatus, Result};
 use crate::ui::Console;
 
 pub(super) const DRY: &str = "Dry run: nothing was changed";
 /// An unattended change of more items than this must say how many it expects.
-pub(super) const MAX_UNATTENDED_ITEMS: u64 = 100;
+const MAX_UNATTENDED_ITEMS: u64 = 100;
 
 /// The flags that approve an unattended change of `count` items. `count_is_optional` means that no `--expect` has to be added.
 pub(super) fn approval(console: &Console, count: u64, count_is_optional: bool) -> Vec<String> {
@@ -16,6 +18,50 @@ pub(super) fn approval(console: &Console, count: u64, count_is_optional: bool) -
     }
     let expect = (count > MAX_UNATTENDED_ITEMS && !count_is_optional).then(|| format!("--expect {count}"));
     ["--yes".to_owned()].into_iter().chain(expect).collect()
+}
+
+/// Whether the input already fixes the number of items: one operation, one file, or findings that somebody reviewed.
+pub(super) fn has_implied_count(action: Action) -> bool {
+    matches!(action, Action::Undo | Action::Restore | Action::Import | Action::Resolve | Action::Edit)
+}
+
+/// Refuses a number of items that contradicts `--expect` or `--max-items`.
+///
+/// A large change needs one of these flags, unless `count_is_optional` is set.
+pub(super) fn check_count(
+    count: u64,
+    expected: Option<u64>,
+    max_items: Option<u64>,
+    count_is_optional: bool,
+) -> Result<()> {
+    let conflict = |message: String| {
+        Err(Error::new(ExitStatus::Conflict, message).hint("look at the selection with `--dry-run`"))
+    };
+    match (expected, max_items) {
+        (Some(expected), _) if expected != count => {
+            conflict(format!("{count} items match, not the {expected} of --expect; nothing was changed"))
+        }
+        (_, Some(most)) if count > most => {
+            conflict(format!("{count} items match, more than the {most} of --max-items; nothing was changed"))
+        }
+        (None, None) if count > MAX_UNATTENDED_ITEMS && !count_is_optional => Err(Error::usage(format!(
+            "{count} items match; where nobody watches, a change of more than {MAX_UNATTENDED_ITEMS} has to say how many it expects"
+        ))
+        .hint(format!("give `--expect N` or `--max-items N`, or plan it with `--plan-only` and run {}", command!("operation apply OPERATION_ID")))),
+        _ => Ok(()),
+    }
+}
+
+/// Refuses a number of items that differs from `--expect`.
+pub fn check_expected(count: u64, expected: Option<u64>) -> Result<()> {
+    check_count(count, expected, None, true)
+}
+
+/// Warns about flags that were given in vain. `when` completes "has no effect ..".
+pub fn warn_of_unused<'f>(console: &mut Console, flags: impl IntoIterator<Item = &'f str>, when: &str) {
+    for flag in flags {
+        console.warn(&format!("{flag} has no effect {when}"));
+    }
 }
 
 #[derive(Clone, Debug, Default)]
@@ -27,12 +73,12 @@ pub(super) struct Requirements {
 }
 
 impl Requirements {
-    pub fn add<F>(&mut self, item: &Planned<F>, given: &[&'static str]) {
-        if item.ready(given) {
+    pub fn add<F>(&mut self, item: &Planned<F>, overrides: &[&'static str]) {
+        if item.ready(overrides) {
             self.ready += 1;
         } else if item.facts.is_some() {
             let flags: Option<BTreeSet<&str>> =
-                item.standing(given).map(|objection| objection.flag).collect();
+                item.standing(overrides).map(|objection| objection.flag).collect();
             if let Some(flags) = flags.filter(|flags| !flags.is_empty()) {
                 *self.more.entry(Vec::from_iter(flags).join(" ")).or_default() += 1;
             }

@@ -6,11 +6,12 @@ use serde_json::{Map, Value, json};
 use crate::changes::bulk::BulkFlags;
 use crate::changes::{self, Chosen, Verb};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::unquoted;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::filters::{DeadLetterFlags, WorkFlags};
 use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeFlags;
@@ -137,7 +138,7 @@ impl<F: Filter> Selection<F> {
         context: &mut Context<'_>,
         verb: &V,
         change: &ChangeFlags,
-    ) -> Result<ExitStatus> {
+    ) -> Result<Conclusion> {
         let Self { ids, filter, all, bulk } = self;
         check_quotes(context, &ids)?;
         let filtered = !filter.given().is_empty();
@@ -184,7 +185,7 @@ impl Selection<WorkFlags> {
         context: &mut Context<'_>,
         verb: &V,
         change: &ChangeFlags,
-    ) -> Result<ExitStatus> {
+    ) -> Result<Conclusion> {
         let table = self.table();
         let Self { ids, filter, all, bulk } = self;
         check_quotes(context, &ids)?;

@@ -7,43 +7,42 @@ use uuid::Uuid;
 use super::requirements::{DRY, Requirements};
 use crate::domain::change::Outcome;
 use crate::error::{Error, ExitStatus, Result};
+use crate::store::Begun;
 use crate::ui::Console;
 
 /// The largest number of items in a trial. Workers skip the rows that a trial locks, so it must stay small.
 pub(super) const ITEMS: usize = 500;
-pub(super) const TOO_MANY: &str = "trying so many rows would lock them for the workers";
+
+/// Why a change was not tried.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) enum NotTried {
+    #[default]
+    RowsLocked,
+    TooMany,
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Trial {
     /// The outcomes by id. Empty if the change was not tried, or was refused as a whole.
     outcomes: BTreeMap<String, Outcome>,
-    not_tried: Option<&'static str>,
+    not_tried: Option<NotTried>,
     /// Why the change would be refused as a whole.
     refusal: Option<Error>,
     /// Whether a second person has to approve the change.
-    pub second_person: bool,
+    pub needs_approver: bool,
 }
 
 impl Trial {
-    /// Runs `attempt`, which makes the change, rolls it back, and returns the outcomes or its reason for not trying.
-    ///
-    /// `attempt` is called again with `true` if it needs a second person, and must then skip that approval. An error is
-    /// returned only if it would also prevent a plan.
-    pub async fn of(
-        mut attempt: impl AsyncFnMut(bool) -> Result<std::result::Result<Vec<Outcome>, &'static str>>,
-    ) -> Result<Self> {
-        let mut tried = attempt(false).await;
-        let second_person = tried.as_ref().is_err_and(|error| error.status() == ExitStatus::Declined);
-        if second_person {
-            tried = attempt(true).await;
-        }
-        let trial = Self { second_person, ..Self::default() };
-        match tried {
-            Ok(Ok(outcomes)) => {
-                let by_id = outcomes.into_iter().map(|outcome| (outcome.named.clone(), outcome));
+    /// Takes the result of an attempt that was rolled back. Fails only if its error would also prevent a plan.
+    pub fn of(attempt: Result<Begun<NotTried>>) -> Result<Self> {
+        let trial = Self::default();
+        match attempt {
+            Ok(Begun::Done(settled)) => {
+                let by_id = settled.outcomes.into_iter().map(|outcome| (outcome.named.clone(), outcome));
                 Ok(Self { outcomes: by_id.collect(), ..trial })
             }
-            Ok(Err(why)) => Ok(Self { not_tried: Some(why), ..trial }),
+            Ok(Begun::Left(why) | Begun::Planned(_, why)) => Ok(Self { not_tried: Some(why), ..trial }),
+            Ok(Begun::NeedsApprover(refusal)) => Err(refusal),
             // A plan can still be made after these errors, including a lock conflict.
             Err(error)
                 if matches!(
@@ -64,6 +63,10 @@ impl Trial {
     /// Explains why only the plan is shown, if the trial was skipped or failed.
     pub fn print_why_plan_only(&self, console: &mut Console) {
         if let Some(why) = self.not_tried {
+            let why = match why {
+                NotTried::RowsLocked => "others hold some of the rows",
+                NotTried::TooMany => "trying so many rows would lock them for the workers",
+            };
             console.note(&format!("this dry run is the plan alone: {why}"));
         }
         if let Some(error) = &self.refusal {

@@ -8,7 +8,8 @@ pub mod retention;
 use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use clap::{Args, ValueEnum};
+use clap::Args;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -23,7 +24,7 @@ use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
-use crate::flags::recorded::overrides;
+use crate::flags::recorded::{self, overrides};
 use crate::store::record::images;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::dead_letters::{self, LetterMatches};
@@ -53,13 +54,18 @@ overrides! {
 }
 
 // Flags of every verb on work rows.
-#[derive(Args, Clone, Debug)]
+#[derive(Args, Clone, Debug, Default)]
 pub struct Guards {
     /// The table, for an id that is in two of them: `--table` of the selection, or where the rows of a chunk are
     #[arg(skip)]
     table: Cell<Option<WorkTable>>,
     #[command(flatten)]
     flags: GuardFlags,
+}
+
+#[derive(Deserialize, Serialize)]
+struct GuardOptions {
+    table: Option<WorkTable>,
 }
 
 impl Guards {
@@ -75,13 +81,13 @@ impl Guards {
     }
 
     /// Rebuilds the guards from the parameters of a planned operation.
-    pub fn recorded(parameters: &Value) -> Self {
-        Self {
-            table: Cell::new(
-                parameters["table"].as_str().and_then(|table| WorkTable::from_str(table, false).ok()),
-            ),
-            flags: GuardFlags::recorded(parameters),
-        }
+    pub fn recorded(parameters: &Value) -> Result<Self> {
+        let GuardOptions { table } = recorded::options(parameters)?;
+        Ok(Self { table: Cell::new(table), flags: GuardFlags::recorded(parameters) })
+    }
+
+    pub fn parameters(&self) -> Value {
+        json!(GuardOptions { table: self.table() })
     }
 
     pub fn given(&self) -> Vec<&'static str> {
@@ -408,7 +414,7 @@ pub fn with_notified(effect: &str, notified: Option<&Notified>) -> String {
 }
 
 /// What may keep a row from being claimed although it is due and nothing blocks it (facts §4).
-pub fn hard_to_claim(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
+pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
     match row.table {
         WorkTable::Inbox if row.stream_id.is_none() && capabilities.split_inbox() => Some(
             "without a stream it is not claimed while another instance owns any stream, and it is deleted when that lasts"

@@ -7,7 +7,8 @@ use crate::changes::verbs::park::{Parking, ResetFlag};
 use crate::changes::work;
 use crate::changes::work::retention::RetentionFlag;
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::flags::filters::WorkFlags;
 use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
@@ -31,7 +32,7 @@ pub struct Park {
 }
 
 impl Park {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.only(self.selection.table());
         let until = Moment::new("--until", self.until, work::RETRY_NOW)?;
         let verb = Parking::new(until, self.retention, self.reset, self.guards);

@@ -4,16 +4,17 @@ use clap::Args;
 
 use crate::changes::selection::Selection;
 use crate::changes::verbs::disposition::Author;
-use crate::changes::verbs::promote::{Fate, Promoting};
+use crate::changes::verbs::promote::{Fate, PromoteOptions, Promoting};
 use crate::changes::work;
 use crate::commands::message::report::Report;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::printed::command;
 use crate::domain::tools::text::contains_control;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::filters::WorkFlags;
 use crate::flags::named_value::NamedValue;
@@ -54,7 +55,7 @@ pub struct Promote {
 }
 
 impl Promote {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.only(self.selection.table());
         let generation = self.generation.as_deref().map(str::trim);
         if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
@@ -74,17 +75,19 @@ impl Promote {
             );
         }
         let author = Author::of(context, Action::Promote, &self.change)?;
-        let verb =
-            Promoting::new(author, self.failure_reason, generation, self.max_attempts, fate, self.guards);
+        let (failure_reason, max_attempts) = (self.failure_reason, self.max_attempts);
+        let options =
+            PromoteOptions { failure_reason, generation: generation.map(str::to_owned), max_attempts, fate };
+        let verb = Promoting::new(author, options, self.guards);
         if self.report && !context.console.layout().is_for_people() {
             return Err(Error::usage("`--report` prints a text for people")
                 .hint(format!("for programs there is {}", command!("message show ID --payload -o json"))));
         }
-        let status = match self.with_followers {
+        let conclusion = match self.with_followers {
             true => self.selection.run_with_followers(context, &verb, &self.change).await?,
             false => self.selection.run(context, &verb, &self.change).await?,
         };
-        if let Some(operation) = context.made.filter(|_| self.report) {
+        if let Some(operation) = conclusion.made.filter(|_| self.report) {
             let report = Report::of(operation, &self.change).run(context).await;
             report.map_err(|error| {
                 let message =
@@ -92,6 +95,6 @@ impl Promote {
                 error.with_message(message)
             })?;
         }
-        Ok(status)
+        Ok(conclusion)
     }
 }

@@ -7,7 +7,8 @@ use crate::changes::verbs::release::Releasing;
 use crate::changes::work;
 use crate::changes::work::retention::RetentionFlag;
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::flags::filters::WorkFlags;
 use crate::flags::reason::ChangeFlags;
 
@@ -24,7 +25,7 @@ pub struct Release {
 }
 
 impl Release {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.only(self.selection.table());
         let verb = Releasing::new(self.retention, self.guards);
         self.selection.run(context, &verb, &self.change).await

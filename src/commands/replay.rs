@@ -6,9 +6,10 @@ use crate::changes::selection::Selection;
 use crate::changes::verbs::replay::{Options, Replaying};
 use crate::commands::operation::watch::Watch;
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::domain::runbook::worst;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
 
@@ -30,13 +31,13 @@ pub struct Replay {
 }
 
 impl Replay {
-    pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.reserve {
             self.selection.reserve();
         }
         let options = Options {
             table: self.selection.table(),
-            found_unasked: self.selection.is_filter_without_status(),
+            skip_held: self.selection.is_filter_without_status(),
             ..self.options
         };
         let replay = Replaying::new(options, &context.settings)?;
@@ -46,10 +47,10 @@ impl Replay {
                 command!("operation watch OPERATION_ID")
             )));
         }
-        let status = self.selection.run(context, &replay, &self.change).await?;
-        match context.made.filter(|_| self.follow) {
-            Some(operation) => Ok(worst([status, Watch::first_try(operation).run(context).await?])),
-            None => Ok(status),
+        let mut conclusion = self.selection.run(context, &replay, &self.change).await?;
+        if let Some(operation) = conclusion.made.filter(|_| self.follow) {
+            conclusion.status = worst([conclusion.status, Watch::first_try(operation).run(context).await?]);
         }
+        Ok(conclusion)
     }
 }

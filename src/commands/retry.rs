@@ -9,7 +9,8 @@ use crate::changes::work;
 use crate::changes::work::cap::CapFlags;
 use crate::changes::work::retention::RetentionFlag;
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::flags::filters::WorkFlags;
 use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
@@ -35,7 +36,7 @@ pub struct Retry {
 }
 
 impl Retry {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.only(self.selection.table());
         let at = Moment::new("--at", self.at, work::RETRY_NOW)?;
         let verb = Retrying::new(at, self.cap, self.retention, self.guards, self.rerun);

@@ -9,8 +9,9 @@ use crate::changes::bulk::BulkFlags;
 use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::verbs::undo::{Options, Undoing, check, items};
 use crate::changes::{self, Chosen};
-use crate::context::{Context, Previewed};
+use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
@@ -57,7 +58,7 @@ struct ObsoleteFlags {
 }
 
 impl Undo {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let LastChange { id, is_older } = match self.id {
             Some(id) => LastChange { id, is_older: false },
             None => find_last(context).await?,
@@ -104,11 +105,11 @@ impl Undo {
         });
         let members = Members::DoneBy { operation: id, by_message: method.by_message() };
         let chosen = Chosen::new(members, json!({"operation": id}));
-        let status = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
-        if let Some(previewed) = &mut context.previewed {
+        let mut conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
+        if let Some(previewed) = &mut conclusion.previewed {
             previewed.last_change = self.id.is_none().then_some(id);
         }
-        Ok(status)
+        Ok(conclusion)
     }
 }
 
@@ -125,8 +126,7 @@ async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
         ));
     }
     last.ok_or_else(|| {
-        context.previewed = Some(Previewed::NOT_HERE);
-        Error::conflict(format!("{actor} has changed nothing here, or has taken back all of it")).hint(
+        Error::not_found(format!("{actor} has changed nothing here, or has taken back all of it")).hint(
             format!(
                 "{} shows who changed what, and {} takes back one of these",
                 command!("audit list"),

@@ -9,7 +9,8 @@ use crate::changes::work;
 use crate::changes::work::cap::CapFlags;
 use crate::changes::work::retention::RetentionFlag;
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::flags::filters::WorkFlags;
 use crate::flags::reason::ChangeFlags;
 
@@ -30,7 +31,7 @@ pub struct Unpark {
 }
 
 impl Unpark {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.guards.only(self.selection.table());
         let verb = Unparking::new(self.cap, self.retention, self.guards, self.rerun);
         self.selection.run(context, &verb, &self.change).await

@@ -14,7 +14,7 @@ pub enum Approval {
 /// Decides which approval a change needs. `ready` counts the items that would change.
 ///
 /// Having nobody to ask never counts as approval.
-pub fn needed(yes: bool, interactive: bool, ready: usize) -> Approval {
+pub fn needed(yes: bool, interactive: bool, ready: u64) -> Approval {
     match (yes, interactive) {
         (true, _) => Approval::Given,
         (false, false) => Approval::Missing,

@@ -232,8 +232,8 @@ impl Objection {
     }
 
     /// Whether none of the given flags overrides it.
-    fn stands(&self, given: &[&'static str]) -> bool {
-        self.flag.is_none_or(|flag| !given.contains(&flag))
+    fn stands(&self, overrides: &[&'static str]) -> bool {
+        self.flag.is_none_or(|flag| !overrides.contains(&flag))
     }
 
     /// An objection that `flag` overrides, or a yes at the prompt.
@@ -306,30 +306,30 @@ impl<F> Planned<F> {
     }
 
     /// The objections that none of the given flags overrides.
-    pub fn standing<'a>(&'a self, given: &'a [&'static str]) -> impl Iterator<Item = &'a Objection> {
-        self.objections.iter().filter(|objection| objection.stands(given))
+    pub fn standing<'a>(&'a self, overrides: &'a [&'static str]) -> impl Iterator<Item = &'a Objection> {
+        self.objections.iter().filter(|objection| objection.stands(overrides))
     }
 
     /// The objections that a given flag overrides.
-    pub fn overridden<'a>(&'a self, given: &'a [&'static str]) -> impl Iterator<Item = &'a Objection> {
-        self.objections.iter().filter(|objection| !objection.stands(given))
+    pub fn overridden<'a>(&'a self, overrides: &'a [&'static str]) -> impl Iterator<Item = &'a Objection> {
+        self.objections.iter().filter(|objection| !objection.stands(overrides))
     }
 
     /// The objections to report.
     ///
     /// If some cannot be overridden, only those are returned: a flag for the others would not help.
-    pub fn decisive(&self, given: &[&'static str]) -> Vec<&Objection> {
+    pub fn decisive(&self, overrides: &[&'static str]) -> Vec<&Objection> {
         let (fixed, overridable): (Vec<_>, Vec<_>) = self
             .objections
             .iter()
-            .filter(|objection| objection.stands(given))
+            .filter(|objection| objection.stands(overrides))
             .partition(|one| one.flag.is_none());
         if fixed.is_empty() { overridable } else { fixed }
     }
 
     /// Whether the item would be changed.
-    pub fn ready(&self, given: &[&'static str]) -> bool {
-        self.facts.is_some() && self.standing(given).next().is_none()
+    pub fn ready(&self, overrides: &[&'static str]) -> bool {
+        self.facts.is_some() && self.standing(overrides).next().is_none()
     }
 }
 
@@ -371,6 +371,14 @@ pub struct Outcome {
     pub warnings: Vec<String>,
     /// What identifies or describes the row after the change.
     pub after: Value,
+}
+
+impl Outcome {
+    /// The outcome of an item that is not a row.
+    pub fn new(named: impl Into<String>, result: ItemResult, message: impl Into<String>) -> Self {
+        let (named, message) = (named.into(), message.into());
+        Self { named, target: None, result, code: None, message, warnings: Vec::new(), after: Value::Null }
+    }
 }
 
 /// Totals of an operation; they always add up.

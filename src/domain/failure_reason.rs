@@ -6,6 +6,12 @@ use super::tools::numbered::{Names, numbered};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct FailureReason(i32);
 
+impl<'de> serde::Deserialize<'de> for FailureReason {
+    fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        String::deserialize(deserializer)?.parse().map_err(serde::de::Error::custom)
+    }
+}
+
 static NAMES: Names = Names {
     what: "failure reason",
     prefix: "reason",

@@ -6,6 +6,7 @@ pub mod backoff;
 pub mod campaign;
 pub mod change;
 pub mod check;
+pub mod conclusion;
 pub mod correlation;
 pub mod dead_letter;
 pub mod diagnosis;

@@ -4,7 +4,7 @@
 
 use std::cell::OnceCell;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use crate::domain::tools::bound::Bound;
 use crate::domain::tools::instant::Instant;
@@ -51,8 +51,8 @@ impl Moment {
     }
 
     /// The value to record: the resolved time, or the original text if it is not resolved yet.
-    pub fn recorded(&self) -> Value {
-        self.at().map_or_else(|| json!(self.text), |at| json!(at))
+    pub fn recorded(&self) -> Option<String> {
+        json!(self.at()).as_str().map(str::to_owned).or_else(|| self.text.clone())
     }
 
     fn parse(&self, now: Instant) -> Result<Option<Instant>> {

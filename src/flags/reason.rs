@@ -5,7 +5,7 @@ use clap::Args;
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 
-#[derive(Args, Clone, Debug)]
+#[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Change")]
 pub struct ChangeFlags {
     /// Why, for the record [env: WHIZBANG_REASON]

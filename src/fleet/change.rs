@@ -2,7 +2,8 @@
 //! service.
 
 use super::{Fleet, heading};
-use crate::context::{Context, Previewed};
+use crate::context::Context;
+use crate::domain::conclusion::{Conclusion, Previewed};
 use crate::domain::printed::Command;
 use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
@@ -33,7 +34,7 @@ impl Fleet<'_> {
     pub fn propose(
         &mut self,
         command: impl Fn(Previewed) -> Command + Sync,
-        dry_run: impl AsyncFn(&mut Context<'_>) -> Result<ExitStatus> + Sync,
+        dry_run: impl AsyncFn(&mut Context<'_>) -> Result<Conclusion> + Sync,
     ) -> Result<ExitStatus> {
         self.console.layout().shown(&KIND)?;
         if self.launch.argv.iter().any(|word| word == "-" || word.ends_with("=-")) {
@@ -46,19 +47,19 @@ impl Fleet<'_> {
         self.layout =
             Layout { format: Format::Table, columns: None, colour: false, width, ..self.layout.clone() };
         let answers = self.ask(async |context| {
-            match dry_run(context).await {
-                Ok(_) => {}
-                Err(_) if context.previewed == Some(Previewed::NOT_HERE) => {}
+            let previewed = match dry_run(context).await {
+                Ok(conclusion) => conclusion.previewed,
+                Err(error) if error.is_not_found() => Some(Previewed::NOT_HERE),
                 // A refusal is an answer, not a failure of the database. For example, the operation has ended, or the
                 // count differs from `--expect`.
                 Err(refusal) if matches!(refusal.status(), ExitStatus::Conflict | ExitStatus::Declined) => {
                     context.console.warn(&refusal.with_causes());
                     refusal.hints().iter().for_each(|hint| context.console.note(&format!("hint: {hint}")));
-                    context.previewed = Some(Previewed::SKIPPED);
+                    Some(Previewed::SKIPPED)
                 }
                 Err(error) => return Err(error),
-            }
-            Ok((context.previewed, command(context.previewed.unwrap_or_default()).line()))
+            };
+            Ok((previewed, command(previewed.unwrap_or_default()).line()))
         });
         let any_unknown =
             answers.iter().filter_map(|answer| answer.value.0).any(|previewed| previewed.unknown > 0);

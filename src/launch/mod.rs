@@ -53,8 +53,6 @@ impl Launch {
             env: self.env,
             argv,
             clock_is_given: self.clock.given,
-            made: None,
-            previewed: None,
         };
         let result = runtime.block_on(async {
             let result = interruptible(Box::pin(work(&mut context)), work_limit, &progress).await;

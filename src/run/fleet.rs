@@ -5,7 +5,8 @@ use clap::{CommandFactory, Parser};
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
 use crate::commands::{self, audit, dlq, message, poison, saga, stream};
-use crate::context::{Context, Previewed};
+use crate::context::Context;
+use crate::domain::conclusion::{Conclusion, Previewed};
 use crate::domain::printed::{self, command, is_change, quote};
 use crate::error::{Error, ExitStatus, Result};
 use crate::fleet::Fleet;
@@ -43,7 +44,7 @@ pub(super) fn run(
         _ if is_change(path) => propose(&mut fleet, &argv),
         _ => {
             let outline = merged_report(path).ok_or_else(|| fleet.needs_profile(path))?;
-            fleet.look(outline, async |context| run_line(&argv, context).await)
+            fleet.look(outline, async |context| Ok(run_line(&argv, context).await?.status))
         }
     }?;
     Ok(fleet.conclude(status))
@@ -74,7 +75,7 @@ fn merged_report(path: &str) -> Option<Outline> {
 }
 
 /// Parses the command line again, because running a command consumes it.
-async fn run_line(argv: &[String], context: &mut Context<'_>) -> Result<ExitStatus> {
+async fn run_line(argv: &[String], context: &mut Context<'_>) -> Result<Conclusion> {
     let cli = Cli::try_parse_from(argv).map_err(|error| crate::help::explain(&Cli::whole(), &error))?;
     Box::pin(cli.command.unwrap_or(Command::Overview(Overview::default())).run(context)).await
 }

@@ -1,6 +1,5 @@
 //! Applies an operation in chunks, one transaction each.
 
-use std::cell::RefCell;
 use std::time::Duration;
 
 use uuid::Uuid;
@@ -11,14 +10,14 @@ use super::second_connection::SecondConnection;
 use crate::changes::any_verb::{AnyVerb, Terms};
 use crate::changes::locked::OnLocked;
 use crate::changes::report::{RunResults, report_run};
-use crate::changes::status;
 use crate::changes::warnings::Warnings;
 use crate::context::Context;
 use crate::domain::change::Tally;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::record::bulk::{Attribution, Claim, results, totals};
-use crate::store::{AuditedTx, Request, Unfinished};
+use crate::store::record::bulk::{Chunk, Claim, Window, results, totals};
+use crate::store::{AuditedTx, Request, Store, Unfinished};
 
 /// How often a chunk that met another session's locks is tried again, and after how long.
 const TRIES: u32 = 10;
@@ -32,33 +31,35 @@ pub async fn apply(
     context: &mut Context<'_>,
     verb: &dyn AnyVerb,
     request: &Request,
-    by: &Attribution,
-    (chunk, pace): (Option<u32>, Pace),
-) -> Result<ExitStatus> {
+    chunk: Option<u32>,
+    pace: Pace,
+) -> Result<Conclusion> {
     let operation = request.operation_id;
-    let chunk = match chunk {
+    let size = match chunk {
         Some(chunk) => chunk,
         None if pace.pauses() => CHUNK,
         None => context.store.read(async |tx| Ok(verb.chunk(tx.capabilities()))).await?,
     };
+    let chunks = Chunks { verb, request, size };
     context.store.progress().under_way(Some(Unfinished::Items(operation)));
     let tally = current_totals(context, operation).await?;
     let second = SecondConnection::default();
-    let (tally, stopped) = if verb.is_shared() && pace == Pace::default() {
+    let (first, more_warnings) = if verb.is_shared() && pace == Pace::default() {
         let another = context.store.another();
         let first = async {
-            let ended = do_chunks(context, verb, (request, by), (chunk, pace), tally, &second).await;
+            let ended = do_chunks(context, &chunks, pace, tally, &second).await;
             second.end();
             ended
         };
-        tokio::join!(first, second.run(another, verb, (request, by), chunk, tally)).0?
+        tokio::join!(first, second.run(another, &chunks, tally))
     } else {
-        do_chunks(context, verb, (request, by), (chunk, pace), tally, &second).await?
+        (do_chunks(context, &chunks, pace, tally, &second).await, Warnings::default())
     };
+    let Ended { tally, mut warnings, stopped } = first?;
+    warnings.merge(more_warnings);
     context.store.progress().under_way(None);
     context.adopt_server_clock();
     let ended = context.store.read_bare(async |tx| results(tx, operation).await).await?;
-    let warnings = second.warnings.take();
     let run = RunResults { action: request.action, operation: Some(operation), ended, tally };
     let reported = report_run(context, run, &warnings);
     if let Some(Stop { why, at_canary }) = stopped {
@@ -72,46 +73,76 @@ pub async fn apply(
             context.console.note(&format!("{what}  {}{more}", next.line()));
         }
     }
-    reported?;
-    Ok(status(tally))
+    reported
 }
 
-/// Applies chunks until none is left or the pacer stops. Returns the totals and, if the pacer stopped, its reason.
+/// The chunks of one operation.
+pub(super) struct Chunks<'a> {
+    verb: &'a dyn AnyVerb,
+    request: &'a Request,
+    pub size: u32,
+}
+
+impl Chunks<'_> {
+    /// Applies the next chunk within `window`, if there is one, and adds its warnings once it is committed.
+    pub async fn apply_next(
+        &self,
+        store: &mut Store,
+        window: Window,
+        on_locked: OnLocked,
+        warnings: &mut Warnings,
+    ) -> Result<Option<Chunk>> {
+        let (overrides, mut found) = (self.verb.overrides(), Warnings::default());
+        let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
+            let terms = Terms { overrides: &overrides, ..Terms::default() };
+            let outcomes = self.verb.change(tx, claim, terms, on_locked).await?;
+            found = Warnings::of(&outcomes);
+            Ok(outcomes)
+        };
+        let chunk = store.chunk(self.request, &super::by(self.request), window, work).await?;
+        if chunk.as_ref().is_some_and(|chunk| chunk.tally.is_some()) {
+            warnings.merge(found);
+        }
+        Ok(chunk)
+    }
+}
+
+struct Ended {
+    tally: Tally,
+    warnings: Warnings,
+    stopped: Option<Stop>,
+}
+
+/// Applies chunks until none is left or the pacer stops.
 async fn do_chunks(
     context: &mut Context<'_>,
-    verb: &dyn AnyVerb,
-    (request, by): (&Request, &Attribution),
-    (chunk, pace): (u32, Pace),
+    chunks: &Chunks<'_>,
+    pace: Pace,
     mut tally: Tally,
     second: &SecondConnection,
-) -> Result<(Tally, Option<Stop>)> {
-    let (operation, given) = (request.operation_id, verb.given());
+) -> Result<Ended> {
+    let (request, mut warnings) = (chunks.request, Warnings::default());
+    let operation = request.operation_id;
     let (mut from, mut tries, mut moved) = (i32::MIN, 0, false);
     let mut pacer = Pacer::new(pace, request);
     let all = tally.pending;
     let progress = context.console.progress(request.action.name(), Some(all));
     let (mut stopped, mut on_locked) = (None, OnLocked::Defer);
     while tally.pending > 0 {
-        let (chunk, below) = match pacer.next(context, chunk, tally).await? {
+        let (size, below) = match pacer.next(context, chunks.size, tally).await? {
             Ok(next) => next,
             Err(stop) => {
                 stopped = Some(stop);
                 break;
             }
         };
-        let limit = i32::try_from(chunk).unwrap_or(i32::MAX);
-        let warnings = RefCell::default();
-        let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
-            let outcomes =
-                verb.change(tx, claim, Terms { given: &given, ..Terms::default() }, on_locked).await?;
-            warnings.replace(Warnings::of(&outcomes));
-            Ok(outcomes)
-        };
-        match context.store.chunk(request, by, (from, below), limit, work).await {
+        match chunks
+            .apply_next(&mut context.store, Window { from, below, size }, on_locked, &mut warnings)
+            .await
+        {
             Ok(Some(done)) => {
                 from = done.next;
                 if let Some(now) = done.tally {
-                    second.warnings.borrow_mut().merge(warnings.take());
                     pacer.advance(tally.pending.saturating_sub(now.pending));
                     (tally, tries, moved) = (now, 0, true);
                 }
@@ -147,7 +178,7 @@ async fn do_chunks(
             progress.say(&format!("{refailed} failed again"));
         }
     }
-    Ok((tally, stopped))
+    Ok(Ended { tally, warnings, stopped })
 }
 
 async fn current_totals(context: &mut Context<'_>, operation: Uuid) -> Result<Tally> {

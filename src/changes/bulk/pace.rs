@@ -8,6 +8,7 @@ use clap::Args;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::changes::warn_of_unused;
 use crate::context::Context;
 use crate::domain::change::{Action, Tally};
 use crate::domain::outcome::Evidence;
@@ -18,6 +19,7 @@ use crate::flags::at_least::at_least;
 use crate::store::Request;
 use crate::store::record::bulk::{self, Operation};
 use crate::store::record::outcomes;
+use crate::ui::Console;
 
 /// In production, a larger replay needs `--canary` or `--no-canary`.
 const CANARY_IN_PRODUCTION: u64 = 1_000;
@@ -104,6 +106,18 @@ impl PaceFlags {
         [self.canary, self.rate, self.max_waiting].into_iter().flatten().any(|limit| (limit as usize) < count)
     }
 
+    /// The given flags that act only between two transactions.
+    pub fn between_chunks(&self) -> impl Iterator<Item = &'static str> {
+        let flags = [
+            ("--max-waiting", self.max_waiting.is_some()),
+            ("--max-drift", self.max_drift.is_some()),
+            ("--canary", self.canary.is_some()),
+            ("--canary-wait", self.canary_wait.is_some()),
+            ("--stop-on-refailure", self.stop_on_refailure.is_some()),
+        ];
+        flags.into_iter().filter_map(|(flag, given)| given.then_some(flag))
+    }
+
     /// Requires `--canary` or `--no-canary` for a large replay, so that production is not flooded by mistake.
     pub fn require_canary_choice(&self, action: Action, pace: &Pace, count: u64) -> Result<()> {
         let many = action == Action::Replay && count > CANARY_IN_PRODUCTION;
@@ -133,6 +147,11 @@ impl Pace {
     /// Whether back-pressure is on. Chunks must then stay small, so that little is added between two checks.
     pub fn pauses(&self) -> bool {
         self.max_waiting.is_some()
+    }
+
+    pub fn warn_of_unused(&self, console: &mut Console) {
+        let unused = self.canary.is_none() && self.canary_wait.is_some();
+        warn_of_unused(console, unused.then_some("--canary-wait"), "without --canary");
     }
 
     pub fn parameters(&self) -> Value {

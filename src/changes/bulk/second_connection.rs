@@ -2,18 +2,18 @@
 //!
 //! The connections work on different streams, so they contend only for the end of the audit chain.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::time::{Duration, Instant};
 
 use tokio::sync::Notify;
 
-use crate::changes::any_verb::{AnyVerb, Terms};
+use super::chunks::Chunks;
 use crate::changes::locked::OnLocked;
 use crate::changes::warnings::Warnings;
 use crate::domain::change::Tally;
-use crate::store::record::bulk::{Attribution, Claim};
+use crate::store::Store;
+use crate::store::record::bulk::Window;
 use crate::store::service::instances;
-use crate::store::{AuditedTx, Request, Store};
 
 /// With fewer chunks than this, a second connection does not pay off.
 const MIN_CHUNKS: u64 = 4;
@@ -22,9 +22,7 @@ const IDLE_AFTER: Duration = Duration::from_secs(1);
 
 /// The state that the second connection shares with the first.
 #[derive(Default)]
-pub struct SecondConnection {
-    /// The warnings from both connections.
-    pub warnings: RefCell<Warnings>,
+pub(super) struct SecondConnection {
     stopped: Cell<bool>,
     ended: Notify,
     chunk_done: Notify,
@@ -46,37 +44,17 @@ impl SecondConnection {
     /// Applies the second half of the pending items.
     ///
     /// Errors are ignored, because the first connection eventually reaches everything that is still pending.
-    pub async fn run(
-        &self,
-        mut store: Store,
-        verb: &dyn AnyVerb,
-        (request, by): (&Request, &Attribution),
-        limit: u32,
-        tally: Tally,
-    ) {
-        if tally.pending < MIN_CHUNKS * u64::from(limit) {
-            return;
+    pub async fn run(&self, mut store: Store, chunks: &Chunks<'_>, tally: Tally) -> Warnings {
+        let mut warnings = Warnings::default();
+        if tally.pending < MIN_CHUNKS * u64::from(chunks.size) {
+            return warnings;
         }
-        let given = verb.given();
-        let limit = i32::try_from(limit).unwrap_or(i32::MAX);
-        let mut from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
+        let from = i32::try_from(tally.matched() - tally.pending / 2).unwrap_or(i32::MAX);
+        let mut window = Window { from, below: None, size: chunks.size };
         while !self.stopped.get() {
-            let warnings = RefCell::default();
-            let work = async |tx: &mut AuditedTx<'_>, claim: &Claim| {
-                let outcomes = verb
-                    .change(tx, claim, Terms { given: &given, ..Terms::default() }, OnLocked::Defer)
-                    .await?;
-                warnings.replace(Warnings::of(&outcomes));
-                Ok(outcomes)
-            };
             let begun = Instant::now();
-            match store.chunk(request, by, (from, None), limit, work).await {
-                Ok(Some(done)) => {
-                    from = done.next;
-                    if done.tally.is_some() {
-                        self.warnings.borrow_mut().merge(warnings.take());
-                    }
-                }
+            match chunks.apply_next(&mut store, window, OnLocked::Defer, &mut warnings).await {
+                Ok(Some(done)) => window.from = done.next,
                 Ok(None) | Err(_) => break,
             }
             self.chunk_done.notify_one();
@@ -89,5 +67,6 @@ impl SecondConnection {
             }
         }
         store.close().await;
+        warnings
     }
 }

@@ -1,108 +1,104 @@
 //! `--dry-run` and `--plan-only`: what a change would do and what it would need.
 
-use super::{Change, RESERVED_LATER, Strategy, expect, has_implied_count};
+use super::Change;
+use super::consent::Consent;
+use super::direct::Glass;
+use super::plan::{RESERVED_LATER, StoredPlan};
 use crate::changes::assessment::Assessment;
-use crate::changes::bulk as chunks;
 use crate::changes::locked::OnLocked;
-use crate::changes::requirements::{DRY, approval};
+use crate::changes::report::Preview;
+use crate::changes::requirements::{DRY, approval, check_count, has_implied_count};
 use crate::changes::trial::{self, Trial};
-use crate::changes::{report, second_person};
+use crate::changes::{approver, bulk};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
-use crate::store::record::approvals;
 use crate::store::record::bulk::{Claim, choose, take_all};
 use crate::store::{AuditedTx, Begun, Mode, Next};
 
 impl Change<'_> {
-    pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let dry = self.flags.dry_run;
-        let trial = if dry { self.try_out(context).await? } else { Trial::default() };
+    pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let (dry_run, overrides) = (self.flags.dry_run, self.verb.overrides());
+        let trial = if dry_run { self.try_out(context).await? } else { Trial::default() };
         let (plan, proposal) = match self.named {
-            Some(ids) => (None, Some(self.assess_ids(context, ids, &trial).await?)),
-            None => {
-                let mode = if dry { Mode::DryRun } else { Mode::Apply };
-                let progress = self.progress(context);
-                let begin = async |tx: &mut AuditedTx<'_>| {
-                    self.begin(tx, &Strategy::Planned, (&trial, &progress)).await
-                };
-                match context.store.operate(&self.request, mode, begin).await {
-                    Ok(Begun::Planned(plan, proposal)) => (Some(plan), proposal),
-                    Ok(Begun::Done(_) | Begun::Left(_)) => return Err(Error::bug("a plan was not kept")),
-                    Err(error) if dry && cannot_write_plan(&error) => {
-                        return self.count(context, error).await;
-                    }
-                    Err(error) => return Err(error),
+            Some(ids) => (None, self.assess_ids(context, ids, &trial).await?),
+            None => match self.store_plan(context, &overrides, &trial).await {
+                Ok(StoredPlan { plan, proposal }) => (Some(plan), proposal),
+                Err(error) if dry_run && cannot_write_plan(&error) => {
+                    return self.count(context, error).await;
                 }
-            }
+                Err(error) => return Err(error),
+            },
         };
         context.adopt_server_clock();
-        let Some(assessment) = proposal.and_then(|proposal| proposal.assessment) else {
-            return Err(Error::bug("a plan was not looked at"));
-        };
-        let (count, awaits) = (assessment.members, plan.as_ref().is_some_and(|plan| plan.awaits));
-        let kept = self.bulk.plan_only && count > 0;
+        let assessment = proposal.assessment.ok_or_else(|| Error::bug("a preview has no assessment"))?;
+        let awaits = plan.as_ref().is_some_and(|plan| plan.awaits);
+        let kept = self.bulk.plan_only && assessment.members > 0;
         if kept && self.bulk.reserve {
             match awaits {
                 true => context.console.note(RESERVED_LATER),
-                false => chunks::reserve(context, &self.request).await?,
+                false => bulk::reserve(context, &self.request).await?,
             }
         }
-        let digest = plan.as_ref().map(|plan| plan.digest.as_str());
-        report::preview(
-            context,
-            &self.request,
-            &assessment,
-            (self.named.is_some(), &self.given),
-            (digest, kept),
-        )?;
-        let operation = self.request.operation_id;
-        if kept && awaits {
-            context.console.note(&format!(
-                "The plan is kept, and nothing of it is done yet. A second person, with another database role, has to approve it: {}",
-                command!("operation approve {operation}")
-            ));
-        } else if kept {
-            let apply = command!("operation apply {operation}");
-            context
-                .console
-                .note(&format!("The plan is kept, and nothing of it is done yet. Do it with {apply}"));
+        let preview = Preview {
+            action: self.action(),
+            assessment: &assessment,
+            named: self.named.is_some(),
+            overrides: &overrides,
+            digest: plan.as_ref().map(|plan| plan.digest.as_str()),
+            kept: kept.then_some(self.request.operation_id),
+        };
+        let conclusion = preview.print(context)?;
+        if kept {
+            self.print_how_to_apply(context, awaits);
         } else {
             trial.print_why_plan_only(context.console);
-            self.print_requirements(context, &assessment, awaits || trial.second_person, &trial);
+            self.print_requirements(context, &assessment, awaits || trial.needs_approver, &trial);
         }
-        Ok(if self.named.is_some() { ExitStatus::Ok } else { context.status_of_list(count) })
+        Ok(conclusion)
     }
 
-    /// Makes the whole change and rolls it back, unless it has too many items for a trial.
+    fn print_how_to_apply(&self, context: &mut Context<'_>, awaits: bool) {
+        let operation = self.request.operation_id;
+        let next = match awaits {
+            true => format!(
+                "A second person, with another database role, has to approve it: {}",
+                command!("operation approve {operation}")
+            ),
+            false => format!("Do it with {}", command!("operation apply {operation}")),
+        };
+        context.console.note(&format!("The plan is kept, and nothing of it is done yet. {next}"));
+    }
+
+    /// Makes the whole change and rolls it back. A required approval is skipped, to show what would follow it.
     async fn try_out(&self, context: &mut Context<'_>) -> Result<Trial> {
-        Trial::of(async |approved| {
-            let attempt = async |tx: &mut AuditedTx<'_>| {
-                let count = match self.named {
-                    Some(ids) => ids.len() as u64,
-                    None => choose(tx, &self.chosen.members, self.verb.action()).await?,
-                };
-                if count > trial::ITEMS as u64 {
-                    return Ok(Next::Leave(Err(trial::TOO_MANY)));
-                }
-                if approved {
-                    approvals::break_glass(tx).await?;
-                }
-                let (claims, on_locked) = match self.named {
-                    Some(ids) => (vec![Claim::named(ids)], OnLocked::Wait),
-                    None => (take_all(tx).await?, OnLocked::Defer),
-                };
-                Ok(match self.at_once(tx, claims, on_locked).await? {
-                    Next::Done(places, outcomes) => Next::Done(places, outcomes),
-                    _ => Next::Leave(Err("others hold some of the rows")),
-                })
+        let first = self.try_once(context, Glass::Intact).await;
+        if !matches!(first, Ok(Begun::NeedsApprover(_))) {
+            return Trial::of(first);
+        }
+        let mut trial = Trial::of(self.try_once(context, Glass::Broken).await)?;
+        trial.needs_approver = true;
+        Ok(trial)
+    }
+
+    async fn try_once(&self, context: &mut Context<'_>, glass: Glass) -> Result<Begun<trial::NotTried>> {
+        let consent = Consent { overrides: self.verb.overrides(), ..Consent::default() };
+        let attempt = async |tx: &mut AuditedTx<'_>| {
+            let count = match self.named {
+                Some(ids) => ids.len() as u64,
+                None => choose(tx, &self.chosen.members, self.action()).await?,
             };
-            Ok(match context.store.operate(&self.request, Mode::DryRun, attempt).await? {
-                Begun::Done(settled) => Ok(settled.outcomes),
-                Begun::Left(why) | Begun::Planned(_, why) => why,
-            })
-        })
-        .await
+            if count > trial::ITEMS as u64 {
+                return Ok(Next::Leave(trial::NotTried::TooMany));
+            }
+            let (claims, on_locked) = match self.named {
+                Some(ids) => (vec![Claim::named(ids)], OnLocked::Wait),
+                None => (take_all(tx).await?, OnLocked::Defer),
+            };
+            self.change_claims(tx, claims, on_locked, &consent, glass).await
+        };
+        context.store.operate(&self.request, Mode::DryRun, attempt).await
     }
 
     /// Prints what the real run would need.
@@ -124,18 +120,18 @@ impl Change<'_> {
         {
             approval.push("--canary 50 or --no-canary".to_owned());
         }
-        let also = if awaits && !self.flags.break_glass { &[second_person::NEEDED][..] } else { &[] };
+        let also = if awaits && !self.flags.break_glass { &[approver::NEEDED][..] } else { &[] };
         trial.conclude(context.console, &assessment.requirements(), &approval, also);
     }
 
     /// Counts the matches in a read-only transaction. A dry run falls back to this when it cannot write the members of
     /// a plan.
-    async fn count(&self, context: &mut Context<'_>, refusal: Error) -> Result<ExitStatus> {
+    async fn count(&self, context: &mut Context<'_>, refusal: Error) -> Result<Conclusion> {
         let counted =
             context.store.read(async |tx| Assessment::counted(tx, &self.chosen.members).await).await?;
         let Some(assessment) = counted else { return Err(refusal) };
         context.adopt_server_clock();
-        expect(assessment.members, self.flags.expect, self.bulk, true)?;
+        check_count(assessment.members, self.flags.expect, self.bulk.max_items, true)?;
         let cause = refusal.with_causes();
         context.console.note(&format!(
             "this dry run is the read-only plan, which counts alone; making one failed: {cause}"
@@ -143,9 +139,12 @@ impl Change<'_> {
         for hint in refusal.hints() {
             context.console.note(&format!("  hint: {hint}"));
         }
-        report::preview(context, &self.request, &assessment, (false, &self.given), (None, false))?;
+        let (action, overrides) = (self.action(), &self.verb.overrides());
+        let preview =
+            Preview { action, assessment: &assessment, named: false, overrides, digest: None, kept: None };
+        let conclusion = preview.print(context)?;
         context.console.note(&format!("{DRY}; the real run would be refused: {refusal}"));
-        Ok(context.status_of_list(assessment.members))
+        Ok(conclusion)
     }
 }
 

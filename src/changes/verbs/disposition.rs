@@ -6,18 +6,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde_json::json;
 use uuid::Uuid;
 
+use super::release_cohort::CohortOptions;
 use crate::changes::{self, Locks, done, moved};
 use crate::context::Context;
 use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
 use crate::domain::other_id::{OtherId, nowhere};
-use crate::domain::printed::{Command, command};
+use crate::domain::printed::command;
 use crate::domain::replay::choice::replay_table;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
 use crate::domain::tables::table_name;
 use crate::domain::tools::instant::Instant;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
 use crate::flags::recorded::overrides;
 use crate::store::record::bulk::Members;
@@ -61,18 +62,6 @@ impl Author {
 
     pub fn entry(&self) -> Entry<'_> {
         Entry { actor: &self.actor, text: &self.text }
-    }
-}
-
-/// Suggests a next command, if something was changed.
-pub fn next_step(
-    context: &mut Context<'_>,
-    (status, flags): (ExitStatus, &ChangeFlags),
-    what: &str,
-    command: &Command,
-) {
-    if matches!(status, ExitStatus::Ok | ExitStatus::Partial) && !flags.dry_run {
-        context.next_step(what, command);
     }
 }
 
@@ -305,11 +294,11 @@ pub(super) async fn sweep(
 pub(super) async fn release_cohort(
     tx: &mut AuditedTx<'_>,
     items: &[(i32, &Planned<ResolvedLetter>)],
-    (fingerprint, stagger): (&str, i32),
+    cohort: &CohortOptions,
     author: &Author,
 ) -> Result<Vec<Outcome>> {
     record_before(tx, items).await?;
-    campaigns::release(tx, fingerprint, stagger, items.len()).await?;
+    campaigns::release(tx, &cohort.fingerprint, cohort.stagger_seconds, items.len()).await?;
     let ids: Vec<Uuid> = items.iter().filter_map(|(_, item)| dead_letter_id(item)).collect();
     let changed = dispositions::note(tx, &ids, author.entry()).await?;
     check(tx, items, &changed).await?;

@@ -20,7 +20,7 @@ impl Verb for Erasing {
         Action::Erase
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
     }
 

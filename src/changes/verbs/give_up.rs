@@ -28,7 +28,7 @@ impl Verb for GivingUp {
         Action::GiveUp
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
     }
 

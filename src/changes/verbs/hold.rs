@@ -1,5 +1,6 @@
 //! The rules of `dlq hold`.
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -11,24 +12,19 @@ use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::settings::Settings;
 use crate::store::record::bulk::reserved;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::Decision;
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan.
-pub fn holding(parameters: &Value, author: Author, settings: &Settings) -> impl Verb + use<> {
-    Holding {
-        until_deploy: parameters["until_deploy"] == true,
-        guard: DispositionGuard::recorded(parameters),
-        handover: Handover::recorded(parameters, settings),
-        author,
-    }
+#[derive(Deserialize, Serialize)]
+pub struct HoldOptions {
+    #[serde(default)]
+    pub until_deploy: bool,
 }
 
 pub struct Holding {
-    pub until_deploy: bool,
+    pub options: HoldOptions,
     pub guard: DispositionGuard,
     pub handover: Handover,
     pub author: Author,
@@ -36,7 +32,7 @@ pub struct Holding {
 
 impl Holding {
     fn disposition(&self) -> Disposition {
-        if self.until_deploy { Disposition::NONE } else { Disposition::HOLD_INDEFINITELY }
+        if self.options.until_deploy { Disposition::NONE } else { Disposition::HOLD_INDEFINITELY }
     }
 }
 
@@ -47,12 +43,12 @@ impl Verb for Holding {
         Action::Hold
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         [self.guard.given(), self.handover.given()].concat()
     }
 
     fn parameters(&self) -> Value {
-        json!({"until_deploy": self.until_deploy})
+        json!(self.options)
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
@@ -73,13 +69,13 @@ impl Verb for Holding {
             if held(letter) && !reserved.contains(&letter.dead_letter_id) {
                 item.objections.push(Objection::new("held", "it is held already"));
             }
-            item.effect = match (self.until_deploy, stays_held) {
+            item.effect = match (self.options.until_deploy, stays_held) {
                 (false, _) => "held: the service leaves it alone until a person decides, also after a deploy",
                 (true, false) => "held until the next deploy; then the service recovers it by itself",
                 (true, true) => "held: the service leaves it alone, also after a deploy",
             }
             .to_owned();
-            if self.until_deploy && stays_held {
+            if self.options.until_deploy && stays_held {
                 item.warnings.push(
                     "a deploy of this service does not release held dead letters: this one stays held until a person or a canary campaign of the service releases it"
                         .to_owned(),
@@ -87,7 +83,7 @@ impl Verb for Holding {
             }
         }
         // A deploy or a campaign ends such a hold without any checks, so run them now.
-        if self.until_deploy {
+        if self.options.until_deploy {
             self.handover.check(tx, &mut planned).await?;
             if !stays_held {
                 handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs::File;
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -17,6 +18,7 @@ use crate::domain::rerun::{Route, objections};
 use crate::domain::tables::SourceTable;
 use crate::domain::tables::table_name;
 use crate::error::{Error, Result};
+use crate::flags::recorded;
 use crate::store::service::dead_letter_copies::{self, Arrival};
 use crate::store::service::rerun::of_exported;
 use crate::store::service::writes::imports;
@@ -39,7 +41,7 @@ pub async fn importing(
     author: Author,
     context: &mut Context<'_>,
 ) -> Result<impl Verb + use<>> {
-    let name = parameters["file"].as_str().unwrap_or("-").to_owned();
+    let ImportOptions { file: name, as_they_were, content } = recorded::options(parameters)?;
     if name == "-" && context.console.on_terminal() {
         return Err(Error::usage(
             "this import was planned from standard input, and needs the same input again",
@@ -53,19 +55,21 @@ pub async fn importing(
         ))
     })?;
     let (lines, _) = scan(context, &name, file).await?;
-    if parameters["content"] != lines.digest() {
+    if content != lines.digest() {
         let what = import_file::display_name(&name);
         return Err(Error::conflict(format!(
             "nothing was changed: {what} differs from the file that was planned"
         )));
     }
-    Ok(Importing {
-        lines,
-        name,
-        as_they_were: parameters["as_they_were"] == true,
-        rerun: RerunGuard::recorded(parameters),
-        author,
-    })
+    Ok(Importing { lines, name, as_they_were, rerun: RerunGuard::recorded(parameters), author })
+}
+
+#[derive(Deserialize, Serialize)]
+struct ImportOptions {
+    file: String,
+    as_they_were: bool,
+    /// The digest of the file.
+    content: String,
 }
 
 pub struct Importing {
@@ -166,12 +170,16 @@ impl Verb for Importing {
         Action::Import
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         self.rerun.given()
     }
 
     fn parameters(&self) -> Value {
-        json!({"file": self.name, "as_they_were": self.as_they_were, "content": self.lines.digest()})
+        json!(ImportOptions {
+            file: self.name.clone(),
+            as_they_were: self.as_they_were,
+            content: self.lines.digest().to_owned()
+        })
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Arrival>>> {

@@ -1,10 +1,11 @@
 //! The rules of each change, as an implementation of [`Verb`](super::Verb), and the guards that several of them share.
 //!
-//! A command builds its verb from flags. `operation apply` rebuilds it from the parameters of a recorded plan.
+//! A command builds its verb from flags. [`from_plan()`] rebuilds it from the parameters of a recorded plan.
 
 mod closed_sagas;
 pub mod disposition;
 pub mod erase;
+mod from_plan;
 pub mod give_up;
 pub mod handover;
 pub mod hold;
@@ -28,3 +29,5 @@ pub mod sweep;
 pub mod undo;
 pub mod unhold;
 pub mod unpark;
+
+pub use self::from_plan::from_plan;

@@ -1,25 +1,24 @@
 //! The rules of `dlq note`.
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::disposition::{self, Author};
 use super::handover;
 use crate::changes::{Locks, OnLocked, Verb};
-use crate::context::Context;
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan.
-pub fn noting(parameters: &Value, context: &Context<'_>) -> Result<impl Verb + use<>> {
-    let text = parameters["text"].as_str().unwrap_or_default().to_owned();
-    Ok(Noting { author: Author::with_text(context, text.clone())?, text })
+#[derive(Deserialize, Serialize)]
+pub struct NoteOptions {
+    pub text: String,
 }
 
 pub struct Noting {
-    pub text: String,
+    pub options: NoteOptions,
     pub author: Author,
 }
 
@@ -30,12 +29,12 @@ impl Verb for Noting {
         Action::Note
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
     fn parameters(&self) -> Value {
-        json!({"text": self.text})
+        json!(self.options)
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {

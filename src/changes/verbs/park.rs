@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -16,15 +17,21 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::moment::Moment;
-use crate::flags::recorded::overrides;
+use crate::flags::recorded::{self, overrides};
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan. Fails if the recorded time is invalid or has passed.
-pub fn parking(parameters: &Value) -> Result<impl Verb + use<>> {
-    let until = parameters["until"].as_str().filter(|until| *until != "infinity").map(str::to_owned);
-    let until = Moment::new("--until of the plan", until, work::PLAN_ANEW)?;
-    let (retention, reset) = (RetentionFlag::recorded(parameters), ResetFlag::recorded(parameters));
-    Ok(Parking::new(until, retention, reset, work::Guards::recorded(parameters)))
+/// The recorded end of a park without `--until`.
+const FOR_EVER: &str = "infinity";
+
+#[derive(Deserialize, Serialize)]
+pub struct ParkOptions {
+    until: Option<String>,
+}
+
+impl ParkOptions {
+    pub fn moment(self) -> Result<Moment> {
+        Moment::new("--until of the plan", self.until.filter(|until| until != FOR_EVER), work::PLAN_ANEW)
+    }
 }
 
 overrides! {
@@ -65,17 +72,16 @@ impl Verb for Parking {
         self.lines.forget();
     }
 
-    fn given(&self) -> Vec<&'static str> {
-        let mut given = self.guards.given();
-        given.extend(self.retention.given());
-        given.extend(self.reset.given());
-        given
+    fn overrides(&self) -> Vec<&'static str> {
+        let mut overrides = self.guards.given();
+        overrides.extend(self.retention.given());
+        overrides.extend(self.reset.given());
+        overrides
     }
 
     fn parameters(&self) -> Value {
-        let until = self.until.recorded();
-        let until = if until.is_null() { json!(Instant::Infinity) } else { until };
-        json!({"until": until, "table": self.guards.table()})
+        let until = self.until.recorded().unwrap_or_else(|| FOR_EVER.to_owned());
+        recorded::merge([json!(ParkOptions { until: Some(until) }), self.guards.parameters()])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {

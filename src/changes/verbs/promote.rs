@@ -3,6 +3,7 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -20,6 +21,7 @@ use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
+use crate::flags::recorded;
 use crate::store::postgres::names::quoted;
 use crate::store::record::images;
 use crate::store::service::dead_letters::{self, ResolvedLetter};
@@ -31,7 +33,8 @@ use crate::store::service::writes::promotion::{self, Move};
 use crate::store::{AuditedTx, ReadTx};
 
 /// What happens to the new dead letters.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Fate {
     /// Held, even across a deploy.
     Hold,
@@ -40,61 +43,42 @@ pub enum Fate {
     Service,
 }
 
-/// Rebuilds the verb from a recorded plan.
-pub fn promoting(parameters: &Value, author: Author) -> impl Verb + use<> {
-    let cap = parameters["max_attempts"].as_i64().and_then(|cap| i32::try_from(cap).ok());
-    let fate = match parameters["fate"].as_str() {
-        Some("give-up") => Fate::GiveUp,
-        Some("service") => Fate::Service,
-        _ => Fate::Hold,
-    };
-    Promoting::new(
-        author,
-        parameters["failure_reason"].as_str().and_then(|reason| reason.parse().ok()),
-        parameters["generation"].as_str(),
-        cap.unwrap_or(DEFAULT_MAX_ATTEMPTS),
-        fate,
-        work::Guards::recorded(parameters),
-    )
+#[derive(Clone, Deserialize, Serialize)]
+#[serde(default)]
+pub struct PromoteOptions {
+    pub failure_reason: Option<FailureReason>,
+    pub generation: Option<String>,
+    pub max_attempts: i32,
+    pub fate: Fate,
+}
+
+impl Default for PromoteOptions {
+    fn default() -> Self {
+        Self { failure_reason: None, generation: None, max_attempts: DEFAULT_MAX_ATTEMPTS, fate: Fate::Hold }
+    }
 }
 
 pub struct Promoting {
     /// For the notes of the dead letters.
     author: Author,
-    failure_reason: Option<FailureReason>,
-    /// Taken from `--generation`, or looked up on first use.
+    options: PromoteOptions,
+    /// Taken from the options, or looked up on first use.
     generation: OnceCell<String>,
-    max_attempts: i32,
-    fate: Fate,
     guards: work::Guards,
     lines: Lines,
 }
 
 impl Promoting {
-    pub fn new(
-        author: Author,
-        failure_reason: Option<FailureReason>,
-        generation: Option<&str>,
-        max_attempts: i32,
-        fate: Fate,
-        guards: work::Guards,
-    ) -> Self {
-        Self {
-            author,
-            failure_reason,
-            generation: generation.map(str::to_owned).map_or_else(OnceCell::new, OnceCell::from),
-            max_attempts,
-            fate,
-            guards,
-            lines: Lines::default(),
-        }
+    pub fn new(author: Author, options: PromoteOptions, guards: work::Guards) -> Self {
+        let generation = options.generation.clone().map_or_else(OnceCell::new, OnceCell::from);
+        Self { author, options, generation, guards, lines: Lines::default() }
     }
 
     /// Chooses the failure reason as the service would, because its recovery policy depends on the reason.
     fn reason(&self, row: &WorkRow) -> FailureReason {
         let own = row.failure_reason.unwrap_or(FailureReason::UNKNOWN);
-        let spent = row.tries() >= self.max_attempts;
-        self.failure_reason.unwrap_or(if spent { FailureReason::MAX_ATTEMPTS_EXCEEDED } else { own })
+        let spent = row.tries() >= self.options.max_attempts;
+        self.options.failure_reason.unwrap_or(if spent { FailureReason::MAX_ATTEMPTS_EXCEEDED } else { own })
     }
 
     async fn find_generation(&self, tx: &mut ReadTx<'_>) -> Result<()> {
@@ -114,7 +98,7 @@ impl Promoting {
 
     /// Describes the effect on a row and its followers, given that the rows in `away` are promoted too.
     fn effect(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> String {
-        let fate = match self.fate {
+        let fate = match self.options.fate {
             Fate::Hold => "held",
             Fate::GiveUp => "given up",
             Fate::Service => "left to the service's recovery",
@@ -243,20 +227,13 @@ impl Verb for Promoting {
         self.lines.forget();
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         self.guards.given()
     }
 
     fn parameters(&self) -> Value {
-        let fate = match self.fate {
-            Fate::Hold => "hold",
-            Fate::GiveUp => "give-up",
-            Fate::Service => "service",
-        };
-        json!({
-            "failure_reason": self.failure_reason, "generation": self.generation.get(),
-            "max_attempts": self.max_attempts, "fate": fate, "table": self.guards.table(),
-        })
+        let options = PromoteOptions { generation: self.generation.get().cloned(), ..self.options.clone() };
+        recorded::merge([json!(options), self.guards.parameters()])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
@@ -310,10 +287,10 @@ impl Verb for Promoting {
                 item.warnings
                     .push("it may be handled nevertheless, and a replay would then do it twice".to_owned());
             }
-            if self.fate == Fate::Service {
+            if self.options.fate == Fate::Service {
                 item.objections.extend(work::at_most_once(row));
             }
-            if recovery.follows_message && self.fate == Fate::Service {
+            if recovery.follows_message && self.options.fate == Fate::Service {
                 let parked = row.scheduled_for == Some(Instant::Infinity);
                 item.warnings
                     .extend(parked.then(|| "it is parked, and the service puts it back parked".to_owned()));
@@ -327,12 +304,14 @@ impl Verb for Promoting {
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
-        let away = line::ready(planned, given).map(|row| row.message_id).collect();
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+        let away = line::ready(planned, overrides).map(|row| row.message_id).collect();
         for item in planned {
             let Some(row) = &item.facts else { continue };
             item.effect = self.effect(row, &away);
-            if self.fate != Fate::GiveUp && row.table == WorkTable::Outbox && self.lines.frees_any(row, &away)
+            if self.options.fate != Fate::GiveUp
+                && row.table == WorkTable::Outbox
+                && self.lines.frees_any(row, &away)
             {
                 item.warnings.push(OVERTAKEN.to_owned());
             }
@@ -380,7 +359,7 @@ impl Verb for Promoting {
         // A dry run is rolled back, so its dead letter ids would refer to nothing.
         let named = !tx.is_dry_run();
         let away = moved.letters.keys().copied().collect();
-        Ok(items.iter().map(|(_, item)| self.outcome(item, (&moved, &away), &left, named)).collect())
+        Ok(items.iter().map(|(_, item)| self.outcome(item, &moved, &away, &left, named)).collect())
     }
 }
 
@@ -393,7 +372,7 @@ impl Promoting {
         let letters: Vec<_> =
             named.values().flat_map(|named| &named.found).map(|found| (&found.letter, None)).collect();
         let entry = self.author.entry();
-        let kept = match self.fate {
+        let kept = match self.options.fate {
             Fate::Hold => Some((Decision::Hold, Disposition::HOLD_INDEFINITELY)),
             Fate::GiveUp => Some((Decision::GiveUp, Disposition::MARK_PERMANENTLY_FAILED)),
             Fate::Service => None,
@@ -421,7 +400,8 @@ impl Promoting {
     fn outcome(
         &self,
         item: &Planned<WorkRow>,
-        (moved, away): (&MoveResults, &BTreeSet<Uuid>),
+        moved: &MoveResults,
+        away: &BTreeSet<Uuid>,
         left: &BTreeMap<Uuid, LetterState>,
         named: bool,
     ) -> Outcome {
@@ -434,7 +414,7 @@ impl Promoting {
         let left = left.get(&letter).map(|left| &left.state);
         let reason = self.reason(row);
         let mut message = self.effect(row, away);
-        if self.fate == Fate::Service {
+        if self.options.fate == Fate::Service {
             let recoveries = left.and_then(|left| left["recovery_attempts"].as_i64()).unwrap_or_default();
             let step = next_step(reason, i32::try_from(recoveries).unwrap_or(i32::MAX));
             let when = match step {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -26,17 +27,14 @@ overrides! {
     }
 }
 
-/// Rebuilds the verb from a recorded plan.
-pub fn purging(parameters: &Value) -> impl Verb + use<> {
-    Purging {
-        keep: parameters["keep_seconds"].as_u64().unwrap_or_default(),
-        guard: OwnerGuard::recorded(parameters),
-    }
+#[derive(Deserialize, Serialize)]
+pub struct PurgeOptions {
+    /// The minimum time, in seconds, that the record keeps the deleted rows.
+    pub keep_seconds: u64,
 }
 
 pub struct Purging {
-    /// The minimum time, in seconds, that the record keeps the deleted rows.
-    pub keep: u64,
+    pub options: PurgeOptions,
     pub guard: OwnerGuard,
 }
 
@@ -47,12 +45,12 @@ impl Verb for Purging {
         Action::Purge
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         self.guard.given()
     }
 
     fn parameters(&self) -> Value {
-        json!({"keep_seconds": self.keep})
+        json!(self.options)
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {

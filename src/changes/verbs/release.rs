@@ -21,11 +21,6 @@ use crate::store::service::writes::compared::{self, AssignedValues};
 use crate::store::service::writes::schedules;
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan.
-pub fn releasing(parameters: &Value) -> impl Verb + use<> {
-    Releasing::new(RetentionFlag::recorded(parameters), work::Guards::recorded(parameters))
-}
-
 pub struct Releasing {
     lines: Lines,
     retention: RetentionFlag,
@@ -51,12 +46,12 @@ impl Verb for Releasing {
         self.lines.forget();
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         [self.guards.given(), self.retention.given()].concat()
     }
 
     fn parameters(&self) -> Value {
-        json!({"table": self.guards.table()})
+        self.guards.parameters()
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
@@ -91,15 +86,15 @@ impl Verb for Releasing {
             if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {
                 item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
             }
-            item.warnings.extend(work::hard_to_claim(row, tx.capabilities()));
+            item.warnings.extend(work::claim_warning(row, tx.capabilities()));
             let due = row.scheduled_for;
             self.renewals.check(item, due, (retention, now), self.guards.table());
         }
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
-        self.lines.warn_of_blockers(planned, given);
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+        self.lines.warn_of_blockers(planned, overrides);
     }
 
     async fn subjects(

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -12,11 +13,7 @@ use crate::error::Result;
 use crate::store::record::findings;
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan.
-pub fn resolving(parameters: &Value) -> impl Verb + use<> {
-    Resolving { evidence: parameters["evidence"].as_str().unwrap_or_default().to_owned() }
-}
-
+#[derive(Deserialize, Serialize)]
 pub struct Resolving {
     pub evidence: String,
 }
@@ -100,12 +97,12 @@ impl Verb for Resolving {
         Action::Resolve
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
     fn parameters(&self) -> Value {
-        json!({"evidence": self.evidence})
+        json!(self)
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Finding>>> {

@@ -1,22 +1,18 @@
 //! The rules of `dlq restore`.
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::rerun;
 use crate::changes::{Locks, OnLocked, Verb, done, moved, side_effects};
 use crate::domain::change::{Action, Objection, Outcome, Planned, Target};
-use crate::error::{Error, Result};
+use crate::error::Result;
 use crate::store::record::retention::{self, Pruned};
 use crate::store::service::writes::purges::{self, Purged};
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan.
-pub fn restoring(parameters: &Value) -> Result<impl Verb + use<>> {
-    let purge = parameters["purge"].as_str().and_then(|text| text.parse().ok());
-    purge.map(|purge| Restoring { purge }).ok_or_else(|| Error::bug("the plan names no purge"))
-}
-
+#[derive(Deserialize, Serialize)]
 pub struct Restoring {
     pub purge: Uuid,
 }
@@ -28,12 +24,12 @@ impl Verb for Restoring {
         Action::Restore
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
     }
 
     fn parameters(&self) -> Value {
-        json!({"purge": self.purge})
+        json!(self)
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Purged>>> {

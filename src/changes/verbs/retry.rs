@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -19,17 +20,15 @@ use crate::flags::moment::Moment;
 use crate::flags::recorded;
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan. Fails if the recorded time is invalid or has passed.
-pub fn retrying(parameters: &Value) -> Result<impl Verb + use<>> {
-    let at = parameters["at"].as_str().map(str::to_owned);
-    let at = Moment::new("--at of the plan", at, work::PLAN_ANEW)?;
-    Ok(Retrying::new(
-        at,
-        recorded::options(parameters)?,
-        RetentionFlag::recorded(parameters),
-        work::Guards::recorded(parameters),
-        RerunGuard::recorded(parameters),
-    ))
+#[derive(Deserialize, Serialize)]
+pub struct RetryOptions {
+    pub at: Option<String>,
+}
+
+impl RetryOptions {
+    pub fn moment(self) -> Result<Moment> {
+        Moment::new("--at of the plan", self.at, work::PLAN_ANEW)
+    }
 }
 
 pub struct Retrying {
@@ -66,19 +65,20 @@ impl Verb for Retrying {
         self.lines.forget();
     }
 
-    fn given(&self) -> Vec<&'static str> {
-        let mut given = self.guards.given();
-        given.extend(self.rerun.given());
-        given.extend(self.retention.given());
-        given.extend(self.cap.given());
-        given
+    fn overrides(&self) -> Vec<&'static str> {
+        let mut overrides = self.guards.given();
+        overrides.extend(self.rerun.given());
+        overrides.extend(self.retention.given());
+        overrides.extend(self.cap.given());
+        overrides
     }
 
     fn parameters(&self) -> Value {
-        let mut parameters = json!(self.cap);
-        parameters["at"] = self.at.recorded();
-        parameters["table"] = json!(self.guards.table());
-        parameters
+        recorded::merge([
+            json!(self.cap),
+            json!(RetryOptions { at: self.at.recorded() }),
+            self.guards.parameters(),
+        ])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
@@ -102,7 +102,7 @@ impl Verb for Retrying {
             if at.is_some() {
                 item.warnings.extend(self.lines.freezes(row));
             }
-            item.warnings.extend(work::hard_to_claim(row, tx.capabilities()));
+            item.warnings.extend(work::claim_warning(row, tx.capabilities()));
             self.renewals.check(item, at, (retention, now), self.guards.table());
             self.cap.check(item);
         }
@@ -112,9 +112,9 @@ impl Verb for Retrying {
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
         if self.at.at().is_none() {
-            self.lines.warn_of_blockers(planned, given);
+            self.lines.warn_of_blockers(planned, overrides);
         }
     }
 

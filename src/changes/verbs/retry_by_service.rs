@@ -5,31 +5,19 @@ use uuid::Uuid;
 
 use super::disposition::{self, Author, DispositionGuard};
 use super::handover::{self, Handover};
-use crate::changes::work;
+use super::retry::RetryOptions;
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::recovery_policy::policy;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::flags::moment::Moment;
-use crate::settings::Settings;
 use crate::store::record::bulk::Members;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::instances;
 use crate::store::service::notify::{self, Notified};
 use crate::store::service::writes::dispositions::Decision;
 use crate::store::{AuditedTx, ReadTx};
-
-/// Rebuilds the verb from a recorded plan. Fails if the recorded time is invalid.
-pub fn retrying(parameters: &Value, author: Author, settings: &Settings) -> Result<impl Verb + use<>> {
-    let at = parameters["at"].as_str().map(str::to_owned);
-    Ok(Retrying {
-        at: Moment::new("--at of the plan", at, work::PLAN_ANEW)?,
-        guard: DispositionGuard::recorded(parameters),
-        handover: Handover::recorded(parameters, settings),
-        author,
-    })
-}
 
 pub struct Retrying {
     pub at: Moment,
@@ -45,12 +33,12 @@ impl Verb for Retrying {
         Action::RetryByService
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         [self.guard.given(), self.handover.given()].concat()
     }
 
     fn parameters(&self) -> Value {
-        json!({"at": self.at.recorded()})
+        json!(RetryOptions { at: self.at.recorded() })
     }
 
     fn members(&self, selected: Members) -> Members {

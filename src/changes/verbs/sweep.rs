@@ -1,5 +1,6 @@
 //! The rules of `dlq sweep`.
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -10,20 +11,18 @@ use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::settings::Settings;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::notify;
 use crate::store::service::writes::dispositions;
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan.
-pub fn sweeping(parameters: &Value, author: Author, settings: &Settings) -> impl Verb + use<> {
-    let generation = parameters["generation"].as_str().unwrap_or_default().to_owned();
-    Sweeping { generation, handover: Handover::recorded(parameters, settings), author }
+#[derive(Deserialize, Serialize)]
+pub struct SweepOptions {
+    pub generation: String,
 }
 
 pub struct Sweeping {
-    pub generation: String,
+    pub options: SweepOptions,
     pub handover: Handover,
     pub author: Author,
 }
@@ -35,18 +34,18 @@ impl Verb for Sweeping {
         Action::Sweep
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         self.handover.given()
     }
 
     fn parameters(&self) -> Value {
-        json!({"generation": self.generation})
+        json!(self.options)
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
         let mut planned = disposition::find(tx, ids, false).await?;
         let letters: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
-        let swept = dispositions::sweepable(tx, &letters, &self.generation).await?;
+        let swept = dispositions::sweepable(tx, &letters, &self.options.generation).await?;
         for item in &mut planned {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
@@ -72,7 +71,7 @@ impl Verb for Sweeping {
         tx: &mut AuditedTx<'_>,
         items: &[(i32, &Planned<ResolvedLetter>)],
     ) -> Result<Vec<Outcome>> {
-        let outcomes = disposition::sweep(tx, items, &self.generation, &self.author).await?;
+        let outcomes = disposition::sweep(tx, items, &self.options.generation, &self.author).await?;
         // An UPDATE does not wake the instances, so notify them (facts §5).
         notify::everyone(tx, notify::DEAD_LETTER).await?;
         Ok(outcomes)
@@ -90,6 +89,6 @@ impl Sweeping {
         {
             return Objection::new("held", "it is held, and a sweep leaves such dead letters alone");
         }
-        Objection::new("swept", format!("it was swept for the generation {} before", self.generation))
+        Objection::new("swept", format!("it was swept for the generation {} before", self.options.generation))
     }
 }

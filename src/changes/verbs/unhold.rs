@@ -1,6 +1,5 @@
 //! The rules of `dlq unhold`.
 
-use serde_json::Value;
 use uuid::Uuid;
 
 use super::disposition::{self, Author, DispositionGuard};
@@ -12,17 +11,9 @@ use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::Disposition;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
-use crate::settings::Settings;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::{self, Decision};
 use crate::store::{AuditedTx, ReadTx};
-
-/// Rebuilds the verb from a recorded plan.
-pub fn unholding(parameters: &Value, author: Author, settings: &Settings) -> impl Verb + use<> {
-    let (guard, handover) =
-        (DispositionGuard::recorded(parameters), Handover::recorded(parameters, settings));
-    Unholding { guard, handover, author }
-}
 
 pub struct Unholding {
     pub guard: DispositionGuard,
@@ -43,7 +34,7 @@ impl Verb for Unholding {
         Action::Unhold
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         [self.guard.given(), self.handover.given()].concat()
     }
 

@@ -20,16 +20,6 @@ use crate::flags::recorded;
 use crate::store::service::parks::{self, Park};
 use crate::store::{AuditedTx, ReadTx};
 
-/// Rebuilds the verb from a recorded plan. Fails on an option that this version does not know.
-pub fn unparking(parameters: &Value) -> Result<impl Verb + use<>> {
-    Ok(Unparking::new(
-        recorded::options(parameters)?,
-        RetentionFlag::recorded(parameters),
-        work::Guards::recorded(parameters),
-        RerunGuard::recorded(parameters),
-    ))
-}
-
 pub struct Unparking {
     lines: Lines,
     cap: CapFlags,
@@ -99,18 +89,16 @@ impl Verb for Unparking {
         self.lines.forget();
     }
 
-    fn given(&self) -> Vec<&'static str> {
-        let mut given = self.guards.given();
-        given.extend(self.rerun.given());
-        given.extend(self.cap.given());
-        given.extend(self.retention.given());
-        given
+    fn overrides(&self) -> Vec<&'static str> {
+        let mut overrides = self.guards.given();
+        overrides.extend(self.rerun.given());
+        overrides.extend(self.cap.given());
+        overrides.extend(self.retention.given());
+        overrides
     }
 
     fn parameters(&self) -> Value {
-        let mut parameters = json!(self.cap);
-        parameters["table"] = json!(self.guards.table());
-        parameters
+        recorded::merge([json!(self.cap), self.guards.parameters()])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {
@@ -140,7 +128,7 @@ impl Verb for Unparking {
             }
             item.objections.extend(work::at_most_once(row));
             item.objections.extend(work::coalescing(row));
-            item.warnings.extend(work::hard_to_claim(row, tx.capabilities()));
+            item.warnings.extend(work::claim_warning(row, tx.capabilities()));
             let due = back.get(&row.message_id).and_then(|back| back.scheduled_for);
             self.renewals.check(item, due, (retention, now), self.guards.table());
             self.cap.check(item);
@@ -151,8 +139,8 @@ impl Verb for Unparking {
         Ok(planned)
     }
 
-    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
-        self.lines.warn_of_blockers(planned, given);
+    fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+        self.lines.warn_of_blockers(planned, overrides);
     }
 
     async fn subjects(

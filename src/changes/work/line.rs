@@ -132,10 +132,10 @@ impl Lines {
     }
 
     /// Warns about rows that stay blocked even after all ready items are changed.
-    pub fn warn_of_blockers(&self, planned: &mut [Planned<WorkRow>], given: &[&'static str]) {
+    pub fn warn_of_blockers(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
         let due = self.due.borrow();
         let claimable: BTreeSet<Uuid> =
-            ready(planned, given).map(|row| row.message_id).filter(|id| due.contains(id)).collect();
+            ready(planned, overrides).map(|row| row.message_id).filter(|id| due.contains(id)).collect();
         for item in planned {
             let blocked = item.facts.as_ref().and_then(|row| self.still_blocked(row, &claimable));
             item.warnings.extend(blocked);
@@ -173,9 +173,9 @@ impl Lines {
 /// The rows that will change under the given override flags.
 pub fn ready<'a>(
     planned: &'a [Planned<WorkRow>],
-    given: &'a [&'static str],
+    overrides: &'a [&'static str],
 ) -> impl Iterator<Item = &'a WorkRow> {
-    rows(planned.iter().filter(move |item| item.ready(given)))
+    rows(planned.iter().filter(move |item| item.ready(overrides)))
 }
 
 /// Describes what the `left` remaining rows wait for. If nothing blocks them, they are leased.

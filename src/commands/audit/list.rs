@@ -175,9 +175,11 @@ fn details(row: &Operation) -> Vec<String> {
         true => "taken back since".to_owned(),
         false => format!("{undone} of {} taken back since", row.done),
     });
+    let repair = row.parameters["repair"].as_str().filter(|_| row.action == Action::Reconcile.name());
+    let repair = repair.map(|repair| format!("repair: {repair}"));
     let more = command!("audit show {}", row.operation_id).line();
     let reason = format!("{}{ticket}", row.reason);
-    [Some(reason), items, error, takes_back, undone, Some(more)].into_iter().flatten().collect()
+    [Some(reason), repair, items, error, takes_back, undone, Some(more)].into_iter().flatten().collect()
 }
 
 /// An operation's start time and id.

@@ -10,7 +10,8 @@ pub mod verify;
 use clap::Subcommand;
 
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
@@ -27,13 +28,13 @@ pub enum Command {
 }
 
 impl Command {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
-            Self::Export(export) => export.run(context).await,
-            Self::List(list) => list.run(context).await,
+            Self::Export(export) => export.run(context).await.map(Conclusion::from),
+            Self::List(list) => list.run(context).await.map(Conclusion::from),
             Self::Prune(prune) => prune.run(context).await,
-            Self::Show(show) => show.run(context).await,
-            Self::Verify(verify) => verify.run(context).await,
+            Self::Show(show) => show.run(context).await.map(Conclusion::from),
+            Self::Verify(verify) => verify.run(context).await.map(Conclusion::from),
         }
     }
 }

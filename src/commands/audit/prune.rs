@@ -6,16 +6,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde_json::json;
 use uuid::Uuid;
 
-use crate::changes::report::{KIND, PREVIEW, report};
-use crate::changes::{self, agree, status};
+use crate::changes::OneStep;
 use crate::context::Context;
-use crate::domain::change::{Action, ItemResult, Outcome, Tally};
+use crate::domain::change::{Action, ItemResult, Outcome};
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::domain::tools::time_input::parse_duration;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::settings::LEAST_RETENTION;
 use crate::store::record::retention::{self, Part, PartKey, PrunedPart};
@@ -52,8 +52,8 @@ struct Plan {
 
 impl Prune {
     /// Prunes the service's operations in batches. Each batch is one transaction and is recorded as its own operation.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let why = changes::reason(context, &self.change)?;
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let step = OneStep::new(context, Action::Prune, &self.change)?;
         let older_than = match self.older_than {
             None => {
                 let set = context.settings.retention_items.known("how long copies of rows are kept")?;
@@ -69,78 +69,53 @@ impl Prune {
         if older_than < LEAST_RETENTION {
             return Err(Error::usage("copies of rows are kept for at least a day"));
         }
-        context.console.layout().shown(if self.change.dry_run { &PREVIEW } else { &KIND })?;
         let plan = context.store.read(async |tx| read_plan(tx, older_than).await).await?;
-        context.adopt_server_clock();
-        let outcomes = planned(&plan.parts);
-        let count = outcomes.len();
-        if let Some(expected) = self.change.expect.filter(|&expected| expected != count as u64) {
-            return Err(Error::conflict(format!(
-                "nothing was changed: {count} operations have old copies, and --expect says {expected}"
-            )));
-        }
         for (why, images) in &plan.stay {
             context.console.note(&format!("the copies of {images} items stay: {why}"));
         }
-        if self.change.dry_run {
-            let settled = Settled { operation_id: Uuid::now_v7(), outcomes };
-            report(context, &PREVIEW, Action::Prune, &settled, &[], false)?;
-            let needs = match (count, context.console.interactive()) {
-                (0, _) => " The real run would change nothing either.",
-                (_, true) => "",
-                (_, false) => " The real run would need: --yes",
-            };
-            context.console.note(&format!("Dry run: nothing was changed.{needs}"));
-            return Ok(ExitStatus::Ok);
-        }
-        if count == 0 {
-            let nothing = Settled { operation_id: Uuid::now_v7(), outcomes };
-            report(context, &KIND, Action::Prune, &nothing, &[], false)?;
-            return Ok(context.status_of_list(0));
-        }
-        agree(context, Action::Prune, &plan.service, self.change.yes, (count, count), |console| {
-            outcomes.iter().for_each(|item| console.note(&format!("{}: {}", item.named, item.message)));
-        })?;
-        let actor = context.actor()?;
-        let mut done: Vec<PrunedPart> = Vec::new();
-        let mut operations = Vec::new();
-        for batch in batches(&plan.parts) {
-            let request = Request {
-                operation_id: Uuid::now_v7(),
-                action: Action::Prune,
-                actor: actor.clone(),
-                reason: why.reason.clone(),
-                ticket: why.ticket.clone(),
-                selection: json!({"older_than_seconds": older_than.as_secs()}),
-                parameters: json!({"older_than_seconds": older_than.as_secs()}),
-                argv: context.argv.clone(),
-                named: batch.iter().map(|(operation, _)| operation.to_string()).collect(),
-            };
-            let work = async |tx: &mut AuditedTx<'_>| {
-                let pruned = retention::prune(tx, older_than, &batch).await?;
-                let outcomes = outcomes_of(&pruned);
-                done.extend(pruned);
-                Ok(outcomes)
-            };
-            let settled = context.store.mutate(&request, Mode::Apply, work).await.map_err(|error| {
-                if operations.is_empty() {
-                    return error;
-                }
-                error.hint("some copies are deleted already; run the command again for the rest")
-            })?;
-            operations.push(settled.operation_id);
-        }
-        context.adopt_server_clock();
-        let outcomes = outcomes_of(&done);
-        let tally = Tally::of(&outcomes);
-        let last = operations.last().copied().unwrap_or_else(Uuid::now_v7);
-        report(context, &KIND, Action::Prune, &Settled { operation_id: last, outcomes }, &[], false)?;
-        if operations.len() > 1 {
-            let all = operations.iter().map(Uuid::to_string).collect::<Vec<_>>().join(" ");
-            context.console.note(&format!("this took {} operations: {all}", operations.len()));
-        }
-        Ok(status(tally))
+        let age = json!({"older_than_seconds": older_than.as_secs()});
+        step.service(&plan.service)
+            .items(planned(&plan.parts))
+            .selection(age.clone())
+            .parameters(age)
+            .run(context, async |context, request| prune(context, request, &plan, older_than).await)
+            .await
     }
+}
+
+async fn prune(
+    context: &mut Context<'_>,
+    request: &Request,
+    plan: &Plan,
+    older_than: Duration,
+) -> Result<Conclusion> {
+    let mut done: Vec<PrunedPart> = Vec::new();
+    let mut operations = Vec::new();
+    for batch in batches(&plan.parts) {
+        let named = batch.iter().map(|(operation, _)| operation.to_string()).collect();
+        let request = Request { operation_id: Uuid::now_v7(), named, ..request.clone() };
+        let work = async |tx: &mut AuditedTx<'_>| {
+            let pruned = retention::prune(tx, older_than, &batch).await?;
+            let outcomes = outcomes_of(&pruned);
+            done.extend(pruned);
+            Ok(outcomes)
+        };
+        let settled = context.store.mutate(&request, Mode::Apply, work).await.map_err(|error| {
+            if operations.is_empty() {
+                return error;
+            }
+            error.hint("some copies are deleted already; run the command again for the rest")
+        })?;
+        operations.push(settled.operation_id);
+    }
+    let operation_id = operations.last().copied().unwrap_or(request.operation_id);
+    let conclusion =
+        OneStep::report(context, Action::Prune, &Settled { operation_id, outcomes: outcomes_of(&done) })?;
+    if operations.len() > 1 {
+        let all = operations.iter().map(Uuid::to_string).collect::<Vec<_>>().join(" ");
+        context.console.note(&format!("this took {} operations: {all}", operations.len()));
+    }
+    Ok(if operations.is_empty() { context.status_of_list(0).into() } else { conclusion })
 }
 
 async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
@@ -201,7 +176,7 @@ fn planned(parts: &[(Part, i64)]) -> Vec<Outcome> {
         let named = part.operation_id.to_string();
         match outcomes.last_mut().filter(|(last, _)| last.named == named) {
             Some((_, sum)) => *sum += images,
-            None => outcomes.push((outcome(named, ItemResult::Pending), *images)),
+            None => outcomes.push((Outcome::new(named, ItemResult::Pending, ""), *images)),
         }
     }
     let describe = |(outcome, images): (Outcome, i64)| Outcome {
@@ -233,22 +208,9 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
         let result = if images > 0 { ItemResult::Done } else { ItemResult::Skipped };
         Outcome {
             code: refused.map(str::to_owned).filter(|_| images == 0),
-            message: format!("the copies of {images} items were deleted{stays}"),
             after: json!({"images": images, "kept": kept}),
-            ..outcome(operation.to_string(), result)
+            ..Outcome::new(operation, result, format!("the copies of {images} items were deleted{stays}"))
         }
     };
     sums.into_iter().map(describe).collect()
-}
-
-fn outcome(named: String, result: ItemResult) -> Outcome {
-    Outcome {
-        named,
-        target: None,
-        result,
-        code: None,
-        message: String::new(),
-        warnings: Vec::new(),
-        after: Value::Null,
-    }
 }

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use uuid::Uuid;
 
 use super::changes::changes;
-use crate::changes::second_person;
+use crate::changes::approver;
 use crate::commands::looks::{self, LookFlags, ViewedMessages};
 use crate::commands::payload::Payload;
 use crate::context::Context;
@@ -137,7 +137,7 @@ impl Show {
                         false => None,
                     };
                     let approval =
-                        approval.and_then(|operation| second_person::approval_status(&operation, tx.now()));
+                        approval.and_then(|operation| approver::approval_status(&operation, tx.now()));
                     found.push(RecordedOperation { operation, items, pruned, approval });
                 }
                 Ok(found)

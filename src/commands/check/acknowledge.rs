@@ -4,19 +4,18 @@
 
 use clap::Args;
 use serde_json::json;
-use uuid::Uuid;
 
 use super::judge::Finding;
 use super::run::names;
-use crate::changes::report::{KIND, PREVIEW, report};
+use crate::changes::{OneStep, Prompt};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::check::{State, numbers};
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::moment::Moment;
-use crate::flags::reason::{ActionReason, ChangeFlags};
-use crate::store::{Mode, Request};
+use crate::flags::reason::ChangeFlags;
 
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Acknowledge")]
@@ -36,6 +35,9 @@ pub(super) struct Flags {
     /// Show what would be silenced, and change nothing
     #[arg(long, requires = "ack")]
     dry_run: bool,
+    /// Do not ask
+    #[arg(long, requires = "ack")]
+    yes: bool,
 }
 
 impl Flags {
@@ -52,27 +54,23 @@ impl Flags {
             reason: self.reason.clone(),
             ticket: self.ticket.clone(),
             dry_run: self.dry_run,
-            yes: true,
-            expect: None,
-            break_glass: false,
-            allow_unknown_schema: false,
+            yes: self.yes,
+            ..ChangeFlags::default()
         };
-        let why = crate::changes::reason(context, &flags)?;
+        let step = OneStep::new(context, Action::Acknowledge, &flags)?.prompt(Prompt::OnTerminal);
         context.store.scope().single()?;
         let until = Moment::new("--until", self.until.clone(), "give a time to come, such as +4h")?;
-        Ok(Some(AckRequest { until, why, dry_run: self.dry_run }))
+        Ok(Some(AckRequest { until, step }))
     }
 }
 
 pub(super) struct AckRequest {
     until: Moment,
-    why: ActionReason,
-    dry_run: bool,
+    step: OneStep,
 }
 
 impl AckRequest {
-    /// Records the acknowledgement. It needs no confirmation because it changes no service row and expires by itself.
-    pub async fn run(self, context: &mut Context<'_>, finding: &Finding) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>, finding: &Finding) -> Result<Conclusion> {
         let now = context.store.server_now().unwrap_or_else(|| context.now());
         let until = self.until.fix(now)?.ok_or_else(|| Error::bug("an acknowledgement has no end"))?;
         let name = finding.name;
@@ -86,37 +84,15 @@ impl AckRequest {
             "state": finding.state.word(),
             "numbers": numbers(&finding.measured),
         });
-        let request = Request {
-            operation_id: Uuid::now_v7(),
-            action: Action::Acknowledge,
-            actor: context.actor()?,
-            reason: self.why.reason,
-            ticket: self.why.ticket,
-            selection: json!({"check": name}),
-            parameters: parameters.clone(),
-            argv: context.argv.clone(),
-            named: vec![name.to_owned()],
-        };
-        let (mode, kind) = if self.dry_run { (Mode::DryRun, &PREVIEW) } else { (Mode::Apply, &KIND) };
-        let outcome = Outcome {
-            named: name.to_owned(),
-            target: None,
-            result: if self.dry_run { ItemResult::Pending } else { ItemResult::Done },
-            code: None,
-            message: format!(
-                "{}, silenced until {until} while it does not get worse: {}",
-                finding.state.name(),
-                finding.message
-            ),
-            warnings: Vec::new(),
-            after: parameters,
-        };
-        let settled = context.store.mutate(&request, mode, async |_| Ok(vec![outcome])).await?;
-        report(context, kind, Action::Acknowledge, &settled, &[], false)?;
-        if !self.dry_run {
+        let (state, message) = (finding.state.name(), &finding.message);
+        let message = format!("{state}, silenced until {until} while it does not get worse: {message}");
+        let item = Outcome { after: parameters.clone(), ..Outcome::new(name, ItemResult::Pending, message) };
+        let step = self.step.items(vec![item]).selection(json!({"check": name})).parameters(parameters);
+        let conclusion = step.write(context, async |_| Ok(())).await?;
+        if conclusion.made.is_some() {
             let sooner = command!("check --ack {name} --until +1s --reason '..'");
             context.console.note(&format!("to hear it again sooner: {sooner}"));
         }
-        Ok(ExitStatus::Ok)
+        Ok(conclusion)
     }
 }

@@ -76,7 +76,7 @@ impl Check {
             context.store.set_depth(Depth::Complete);
             let finding = self.findings(context, &probes, &overrides).await?.pop();
             let finding = finding.ok_or_else(|| Error::bug("a check found nothing"))?;
-            return ack_request.run(context, &finding).await;
+            return Ok(ack_request.run(context, &finding).await?.status);
         }
         let findings = self.conclusive_findings(context, &probes, &overrides).await?;
         report::report(context, findings)

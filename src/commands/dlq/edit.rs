@@ -11,7 +11,8 @@ use crate::changes::verbs::replay::{Editing, Options, Replaying, object_to_unedi
 use crate::changes::{self, Chosen, Verb};
 use crate::commands::looks::ViewedMessages;
 use crate::commands::payload::redactor;
-use crate::context::{Context, Previewed};
+use crate::context::Context;
+use crate::domain::conclusion::{Conclusion, Previewed};
 use crate::domain::printed::command;
 use crate::domain::redact::Redactor;
 use crate::domain::tools::ids::parse_uuid;
@@ -45,7 +46,7 @@ pub struct Edit {
 
 impl Edit {
     /// Gets the new body, shows the differences, and sends the new message.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let why = changes::reason(context, &self.change)?;
         let ticket = why.ticket.as_ref().map(|ticket| format!(" [{ticket}]")).unwrap_or_default();
         let actor = context.actor()?.name;
@@ -56,7 +57,8 @@ impl Edit {
         let look = async |tx: &mut ReadTx<'_>| {
             let mut planned = replay.plan(tx, &[id]).await?;
             object_to_uneditable(&mut planned, tx.capabilities().recovery());
-            let ready = planned.iter().any(|item| item.decisive(&replay.given()).iter().all(|one| one.ask));
+            let ready =
+                planned.iter().any(|item| item.decisive(&replay.overrides()).iter().all(|one| one.ask));
             let target = planned.iter().filter(|_| ready).find_map(|item| item.target.as_ref());
             let Some((message, letter)) = target.and_then(|of| Some((of.message_id, of.dead_letter_id?)))
             else {
@@ -80,8 +82,7 @@ impl Edit {
                 context
                     .console
                     .note("the command opens the body in your editor, and sends the result as a new message");
-                context.previewed = Some(Previewed::ready(1));
-                return Ok(ExitStatus::Ok);
+                return Ok(Previewed::ready(1).into());
             }
             let before: Value = serde_json::from_str(&old).map_err(|error| {
                 Error::new(ExitStatus::Conflict, "the body nests too deep to be edited").because(error)
@@ -95,8 +96,7 @@ impl Edit {
             );
             if found.is_empty() {
                 context.console.note("the body is unchanged; nothing was done");
-                context.previewed = Some(Previewed::SKIPPED);
-                return Ok(ExitStatus::Ok);
+                return Ok(Previewed::SKIPPED.into());
             }
             for difference in &found {
                 context.console.note(&match shows_values {

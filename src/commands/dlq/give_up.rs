@@ -3,12 +3,13 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::disposition::{self, Author};
+use crate::changes::verbs::disposition::Author;
 use crate::changes::verbs::give_up::giving_up;
 use crate::context::Context;
 use crate::domain::change::Action;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
 
@@ -21,11 +22,12 @@ pub struct GiveUp {
 }
 
 impl GiveUp {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = Author::of(context, Action::GiveUp, &self.change)?;
-        let status = self.selection.run(context, &giving_up(author), &self.change).await?;
-        let purge = command!("dlq purge --older-than 90d");
-        disposition::next_step(context, (status, &self.change), "to delete old ones later", &purge);
-        Ok(status)
+        let conclusion = self.selection.run(context, &giving_up(author), &self.change).await?;
+        if conclusion.made.is_some() {
+            context.next_step("to delete old ones later", &command!("dlq purge --older-than 90d"));
+        }
+        Ok(conclusion)
     }
 }

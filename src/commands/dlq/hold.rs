@@ -5,10 +5,11 @@ use clap::Args;
 use crate::changes::selection::Selection;
 use crate::changes::verbs::disposition::{Author, DispositionGuard};
 use crate::changes::verbs::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::hold::Holding;
+use crate::changes::verbs::hold::{HoldOptions, Holding};
 use crate::context::Context;
 use crate::domain::change::Action;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
 
@@ -29,10 +30,10 @@ pub struct Hold {
 }
 
 impl Hold {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = Author::of(context, Action::Hold, &self.change)?;
         let verb = Holding {
-            until_deploy: self.until_deploy,
+            options: HoldOptions { until_deploy: self.until_deploy },
             guard: self.guard,
             handover: Handover::new(self.handover, &context.settings),
             author,

@@ -11,6 +11,7 @@ use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::{self, Chosen};
 use crate::context::Context;
 use crate::domain::change::Action;
+use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
@@ -41,7 +42,7 @@ pub struct Import {
 }
 
 impl Import {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = Author::of(context, Action::Import, &self.change)?;
         let file = import_file::open(&self.file, context.console)?;
         let (lines, ids) = scan(context, &self.file, file).await?;

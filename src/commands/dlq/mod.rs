@@ -24,7 +24,8 @@ pub mod unhold;
 use clap::Subcommand;
 
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 
 #[allow(clippy::large_enum_variant, reason = "there is one, and it lives for the whole run")]
 #[derive(Debug, Subcommand)]
@@ -73,17 +74,17 @@ pub enum Command {
 }
 
 impl Command {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
-            Self::Campaigns(campaigns) => campaigns.run(context).await,
-            Self::Diff(diff) => diff.run(context).await,
-            Self::Due(due) => due.run(context).await,
-            Self::Export(export) => export.run(context).await,
-            Self::Groups(groups) => groups.run(context).await,
-            Self::Histogram(histogram) => histogram.run(context).await,
-            Self::List(list) => list.run(context).await,
+            Self::Campaigns(campaigns) => campaigns.run(context).await.map(Conclusion::from),
+            Self::Diff(diff) => diff.run(context).await.map(Conclusion::from),
+            Self::Due(due) => due.run(context).await.map(Conclusion::from),
+            Self::Export(export) => export.run(context).await.map(Conclusion::from),
+            Self::Groups(groups) => groups.run(context).await.map(Conclusion::from),
+            Self::Histogram(histogram) => histogram.run(context).await.map(Conclusion::from),
+            Self::List(list) => list.run(context).await.map(Conclusion::from),
             Self::Replay(replay) => replay.run(context).await,
-            Self::Show(show) => show.run(context).await,
+            Self::Show(show) => show.run(context).await.map(Conclusion::from),
             Self::Edit(edit) => edit.run(context).await,
             Self::GiveUp(give_up) => give_up.run(context).await,
             Self::Hold(hold) => hold.run(context).await,

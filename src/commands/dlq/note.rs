@@ -3,13 +3,14 @@
 use clap::Args;
 
 use crate::changes::selection::Selection;
-use crate::changes::verbs::disposition::{self, Author};
-use crate::changes::verbs::note::Noting;
+use crate::changes::verbs::disposition::Author;
+use crate::changes::verbs::note::{NoteOptions, Noting};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::text::contains_control;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
 
@@ -24,7 +25,7 @@ pub struct Note {
 }
 
 impl Note {
-    pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         let text = self.selection.ids.pop().unwrap_or_default().trim().to_owned();
         if text.is_empty() {
             return Err(Error::usage("the note is empty")
@@ -42,11 +43,13 @@ impl Note {
         }
         let author = Author::with_text(context, text.clone())?;
         let about = self.selection.ids.first().filter(|id| parse_uuid(id).is_ok()).cloned();
-        let status = self.selection.run(context, &Noting { text, author }, &self.change).await?;
-        if let Some(id) = about {
-            let show = command!("dlq show {id}");
-            disposition::next_step(context, (status, &self.change), "to read the notes", &show);
+        let conclusion = self
+            .selection
+            .run(context, &Noting { options: NoteOptions { text }, author }, &self.change)
+            .await?;
+        if let Some(id) = about.filter(|_| conclusion.made.is_some()) {
+            context.next_step("to read the notes", &command!("dlq show {id}"));
         }
-        Ok(status)
+        Ok(conclusion)
     }
 }

@@ -8,11 +8,13 @@ use serde_json::json;
 
 use crate::changes::bulk::BulkFlags;
 use crate::changes::selection::Filter;
+use crate::changes::verbs::purge::PurgeOptions;
 use crate::changes::verbs::purge::{OwnerGuard, Purging};
 use crate::changes::{self, Chosen};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::time_input::parse_duration;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
@@ -33,7 +35,7 @@ pub struct Purge {
 }
 
 impl Purge {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         if !self.filter.given().contains_key("older-than") {
             return Err(Error::usage("a purge deletes old dead letters only, and has to know which are old").hint(
                 "give `--older-than 90d`: they died, and were recovered if they were, longer ago than that",
@@ -41,7 +43,7 @@ impl Purge {
         }
         let selection = json!({"filter": self.filter.recorded(&context.settings), "finished": true});
         let members = Members::Finished(Box::new(self.filter.filter(&context.settings)?));
-        let verb = Purging { keep: self.keep.as_secs(), guard: self.guard };
+        let verb = Purging { options: PurgeOptions { keep_seconds: self.keep.as_secs() }, guard: self.guard };
         changes::run(context, &verb, &Chosen::new(members, selection), &self.change, &self.bulk).await
     }
 }

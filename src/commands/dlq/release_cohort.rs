@@ -8,13 +8,14 @@ use serde_json::json;
 use crate::changes::bulk::BulkFlags;
 use crate::changes::verbs::disposition::Author;
 use crate::changes::verbs::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::release_cohort::Releasing;
+use crate::changes::verbs::release_cohort::{CohortOptions, Releasing};
 use crate::changes::{self, Chosen};
 use crate::context::Context;
 use crate::domain::change::Action;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::domain::tools::time_input::parse_duration;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
 use crate::store::service::campaigns;
@@ -36,7 +37,7 @@ pub struct ReleaseCohort {
 }
 
 impl ReleaseCohort {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.bulk.splits() {
             return Err(Error::usage(
                 "the service releases them together: leave out --chunk, and what sets a pace",
@@ -52,9 +53,9 @@ impl ReleaseCohort {
             .hint(format!("{} lists the errors for which it holds any", command!("dlq campaigns"))));
         }
         let selection = json!({"fingerprint": fingerprint});
-        let stagger = i32::try_from(self.stagger.as_secs()).unwrap_or(i32::MAX);
+        let stagger_seconds = i32::try_from(self.stagger.as_secs()).unwrap_or(i32::MAX);
         let handover = Handover::new(self.handover, &context.settings);
-        let verb = Releasing { fingerprint, stagger, handover, author };
+        let verb = Releasing { options: CohortOptions { fingerprint, stagger_seconds }, handover, author };
         changes::run(context, &verb, &Chosen::new(Members::Ids(held), selection), &self.change, &self.bulk)
             .await
     }

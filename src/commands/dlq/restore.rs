@@ -10,8 +10,9 @@ use crate::changes::bulk::BulkFlags;
 use crate::changes::verbs::restore::Restoring;
 use crate::changes::{self, Chosen};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::ids::parse_uuid;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
 
@@ -30,7 +31,7 @@ pub struct Restore {
 }
 
 impl Restore {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let (members, selection) = if self.ids.is_empty() {
             (Members::Purged(self.purge), json!({"purge": self.purge}))
         } else {

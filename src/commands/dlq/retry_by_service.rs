@@ -8,7 +8,8 @@ use crate::changes::verbs::handover::{Handover, HandoverGuard};
 use crate::changes::verbs::retry_by_service::Retrying;
 use crate::context::Context;
 use crate::domain::change::Action;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
@@ -30,7 +31,7 @@ pub struct RetryByService {
 }
 
 impl RetryByService {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let at = Moment::new("--at", self.at, "leave it out to retry now")?;
         let author = Author::of(context, Action::RetryByService, &self.change)?;
         let verb = Retrying {

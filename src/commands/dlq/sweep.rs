@@ -8,13 +8,14 @@ use crate::changes::bulk::BulkFlags;
 use crate::changes::selection::Filter;
 use crate::changes::verbs::disposition::Author;
 use crate::changes::verbs::handover::{Handover, HandoverGuard};
-use crate::changes::verbs::sweep::Sweeping;
+use crate::changes::verbs::sweep::{SweepOptions, Sweeping};
 use crate::changes::{self, Chosen};
 use crate::context::Context;
 use crate::domain::change::Action;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::domain::tools::text::contains_control;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
@@ -37,7 +38,7 @@ pub struct Sweep {
 
 impl Sweep {
     /// Without a filter, sweeps everything that the service's own sweep would take.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let generation = self.generation.trim().to_owned();
         if generation.is_empty() || contains_control(&generation) {
             return Err(Error::usage("the generation is empty or has control characters").hint(format!(
@@ -53,7 +54,11 @@ impl Sweep {
              flag, flags, handler name, envelope type and partition. {} with the same filter keeps more",
             command!("replay")
         ));
-        let verb = Sweeping { generation, handover: Handover::new(self.handover, &context.settings), author };
+        let verb = Sweeping {
+            options: SweepOptions { generation },
+            handover: Handover::new(self.handover, &context.settings),
+            author,
+        };
         changes::run(context, &verb, &Chosen::new(members, selection), &self.change, &self.bulk).await
     }
 }

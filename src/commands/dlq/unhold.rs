@@ -8,7 +8,8 @@ use crate::changes::verbs::handover::{Handover, HandoverGuard};
 use crate::changes::verbs::unhold::Unholding;
 use crate::context::Context;
 use crate::domain::change::Action;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::reason::ChangeFlags;
 
@@ -25,7 +26,7 @@ pub struct Unhold {
 }
 
 impl Unhold {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let author = Author::of(context, Action::Unhold, &self.change)?;
         let verb = Unholding {
             guard: self.guard,

@@ -7,7 +7,8 @@ pub mod show;
 use clap::Subcommand;
 
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -21,10 +22,10 @@ pub enum Command {
 }
 
 impl Command {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
-            Self::List(list) => list.run(context).await,
-            Self::Show(show) => show.run(context).await,
+            Self::List(list) => list.run(context).await.map(Conclusion::from),
+            Self::Show(show) => show.run(context).await.map(Conclusion::from),
             Self::Resolve(resolve) => resolve.run(context).await,
         }
     }

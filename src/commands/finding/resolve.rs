@@ -7,8 +7,9 @@ use crate::changes::selection::check_quotes;
 use crate::changes::verbs::resolve::Resolving;
 use crate::changes::{self, Chosen};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::text::contains_control;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeFlags;
 
@@ -25,7 +26,7 @@ pub struct Resolve {
 }
 
 impl Resolve {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let evidence = self.evidence.trim().to_owned();
         if evidence.is_empty() {
             return Err(Error::usage("the evidence is empty")

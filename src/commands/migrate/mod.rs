@@ -8,8 +8,9 @@ pub mod status;
 use clap::Subcommand;
 
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::view::Format;
 
 #[derive(Debug, Subcommand)]
@@ -26,12 +27,12 @@ pub enum Command {
 }
 
 impl Command {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
-            Self::Status(status) => status.run(context).await,
-            Self::Plan(plan) => plan.run(context).await,
+            Self::Status(status) => status.run(context).await.map(Conclusion::from),
+            Self::Plan(plan) => plan.run(context).await.map(Conclusion::from),
             Self::Run(run) => run.run(context).await,
-            Self::Grants(grants) => grants.run(context).await,
+            Self::Grants(grants) => grants.run(context).await.map(Conclusion::from),
         }
     }
 }

@@ -2,16 +2,15 @@
 
 use clap::Args;
 use serde_json::json;
-use uuid::Uuid;
 
-use crate::changes;
-use crate::changes::report::{KIND, PREVIEW, report};
+use crate::changes::{OneStep, check_expected, warn_of_unused};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
-use crate::error::{Error, ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
+use crate::store::Settled;
 use crate::store::record::migrate::{self, StandAlone, Status};
-use crate::store::{Request, Settled};
 
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
@@ -25,88 +24,49 @@ pub struct Run {
 }
 
 impl Run {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let settings = &context.settings;
-        let fallback =
-            |text: &Option<crate::settings::Sourced<String>>| text.as_ref().map(|text| text.value.clone());
-        let reason = self.change.action_reason(fallback(&settings.reason), fallback(&settings.ticket))?;
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        // The count is a precondition here, so that a dry run still lists the migrations.
+        let step =
+            OneStep::new(context, Action::Migrate, &ChangeFlags { expect: None, ..self.change.clone() })?;
         let (status, stand_alone) = read_status(context, self.stand_alone).await?;
-        context.adopt_server_clock();
         status.require_known()?;
         let planned = planned(&status, stand_alone.as_ref());
-        let request = Request {
-            operation_id: Uuid::now_v7(),
-            action: Action::Migrate,
-            actor: context.actor()?,
-            reason: reason.reason,
-            ticket: reason.ticket,
-            selection: json!({"migrations": status.pending().map(|migration| migration.version).collect::<Vec<_>>()}),
-            parameters: json!({"stand_alone": stand_alone.map(|wanted| wanted.schema)}),
-            argv: context.argv.clone(),
-            named: planned.iter().map(|item| item.named.clone()).collect(),
-        };
-        context.console.layout().shown(&KIND)?;
-        if planned.is_empty() {
-            let kind = if self.change.dry_run { &PREVIEW } else { &KIND };
-            let settled = Settled { operation_id: request.operation_id, outcomes: planned };
-            report(context, kind, Action::Migrate, &settled, &[], false)?;
+        let up_to_date = planned.is_empty();
+        let precondition = if up_to_date {
+            // Deploy scripts run the same command again and again.
+            let unused = self.change.expect.filter(|&expected| expected > 0).map(|_| "--expect");
+            warn_of_unused(context.console, unused, "when no migration is pending");
             context.console.note("Schema whizbang_operator is up to date.");
-            return Ok(ExitStatus::Ok);
-        }
-        let preconditions = check_preconditions(context, planned.len() as u64, self.change.expect).await;
-        let ready = planned.iter().filter(|item| item.result == ItemResult::Pending).count();
-        if self.change.dry_run {
-            let settled = Settled { operation_id: request.operation_id, outcomes: planned };
-            report(context, &PREVIEW, Action::Migrate, &settled, &[], false)?;
-            let conclusion = match preconditions {
-                Err(refusal) => {
-                    format!(
-                        "Dry run: nothing was changed. The real run would be refused: {}",
-                        refusal.with_causes()
-                    )
-                }
-                // The report already lists the objections.
-                Ok(()) if ready == 0 => {
-                    "Dry run: nothing was changed. The real run would change nothing.".to_owned()
-                }
-                Ok(()) if context.console.interactive() => "Dry run: nothing was changed.".to_owned(),
-                Ok(()) => "Dry run: nothing was changed. The real run needs --yes.".to_owned(),
-            };
-            context.console.note(&conclusion);
-            return Ok(ExitStatus::Ok);
-        }
-        preconditions?;
-        let count = (ready, planned.len());
-        changes::agree(context, Action::Migrate, "whizbang_operator", self.change.yes, count, |console| {
-            planned.iter().for_each(|item| console.note(&format!("{}: {}", item.named, item.message)));
-        })?;
-        let settled = context.store.migrate(&request, self.stand_alone).await?;
-        report(context, &KIND, Action::Migrate, &settled, &[], false)?;
-        Ok(changes::status(settled.tally()))
+            Ok(())
+        } else {
+            check_preconditions(context, planned.len() as u64, self.change.expect).await
+        };
+        let versions: Vec<_> = status.pending().map(|migration| migration.version).collect();
+        step.items(planned)
+            .selection(json!({"migrations": versions}))
+            .parameters(json!({"stand_alone": stand_alone.map(|wanted| wanted.schema)}))
+            .precondition(precondition)
+            .run(context, async |context, request| {
+                let settled = match up_to_date {
+                    true => Settled { operation_id: request.operation_id, outcomes: Vec::new() },
+                    false => context.store.migrate(request, self.stand_alone).await?,
+                };
+                OneStep::report(context, Action::Migrate, &settled)
+            })
+            .await
     }
 }
 
 /// Fails if `pending` differs from `--expect` (6), or if the connection goes through a pooler (78).
 async fn check_preconditions(context: &mut Context<'_>, pending: u64, expected: Option<u64>) -> Result<()> {
-    if let Some(expected) = expected.filter(|&expected| expected != pending) {
-        return Err(Error::conflict(format!(
-            "{pending} migrations are pending, not the {expected} of --expect"
-        )));
-    }
+    check_expected(pending, expected)?;
     context.store.require_direct().await
 }
 
 fn planned(status: &Status, stand_alone: Option<&StandAlone>) -> Vec<Outcome> {
     let refused = stand_alone.is_some_and(StandAlone::is_refused);
-    let pending = |migration| Outcome {
-        named: migrate::item_name(migration),
-        target: None,
-        result: if refused { ItemResult::Skipped } else { ItemResult::Pending },
-        code: None,
-        message: "would be applied".to_owned(),
-        warnings: Vec::new(),
-        after: serde_json::Value::Null,
-    };
+    let result = if refused { ItemResult::Skipped } else { ItemResult::Pending };
+    let pending = |migration| Outcome::new(migrate::item_name(migration), result, "would be applied");
     let schema = stand_alone.and_then(|wanted| wanted.outcome(false));
     schema.into_iter().chain(status.pending().map(pending)).collect()
 }

@@ -3,13 +3,14 @@
 use clap::Args;
 use uuid::Uuid;
 
-use super::show::{about, expect, find_open, reason};
-use crate::changes::{bulk, follow_up, report};
+use super::show::{find_open, inherit_reason};
+use crate::changes::{OneStep, Prompt, bulk, follow_up, report};
 use crate::context::Context;
-use crate::domain::change::Action;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
+use crate::store::Request;
 
 /// How many lock timeouts to wait for running chunks.
 const TRIES: u32 = 30;
@@ -26,34 +27,27 @@ pub struct Cancel {
 
 impl Cancel {
     /// Cancels the operation once any running chunk has committed. There is no prompt, because this only stops work.
-    pub async fn run(mut self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         context.console.layout().shown(&report::RESULTS)?;
         let operation = find_open(context, self.id).await?;
-        let why = reason(context, &mut self.change, &operation)?;
-        let left = operation.pending;
-        expect(&operation, self.change.expect)?;
-        if self.change.dry_run {
-            report::report_recorded(context, self.id, &operation.action, operation.tally()).await?;
-            context
-                .console
-                .note(&format!("Dry run: nothing was changed; {left} items would stay as they are"));
-            return Ok(ExitStatus::Ok);
-        }
-        let action = operation.action().unwrap_or(Action::Replay);
-        let request = about(context, (self.id, action, &operation), why)?;
-        let by = bulk::by(&request);
-        let mut tries = 0;
-        let tally = loop {
-            match context.store.cancel_operation(&request, &by).await {
-                // A running chunk can outlast the lock timeout.
-                Err(error) if error.status() == ExitStatus::Conflict && tries < TRIES => tries += 1,
-                ended => break ended?,
-            }
-            find_open(context, self.id).await?;
-        };
-        let reported = report::report_recorded(context, self.id, &operation.action, tally).await;
-        follow_up(context.console, action, self.id, tally);
-        reported?;
-        Ok(ExitStatus::Ok)
+        inherit_reason(context, &mut self.change, &operation);
+        let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
+        step.prompt(Prompt::Never).run(context, cancel).await
     }
+}
+
+async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
+    let (id, by) = (request.operation_id, bulk::by(request));
+    let mut tries = 0;
+    let tally = loop {
+        match context.store.cancel_operation(request, &by).await {
+            // A running chunk can outlast the lock timeout.
+            Err(error) if error.status() == ExitStatus::Conflict && tries < TRIES => tries += 1,
+            ended => break ended?,
+        }
+        find_open(context, id).await?;
+    };
+    let reported = report::report_recorded(context, id, request.action.name(), tally).await;
+    follow_up(context.console, request.action, id, tally);
+    reported.map(|()| ExitStatus::Ok.into())
 }

@@ -12,7 +12,8 @@ use clap::Subcommand;
 
 use crate::commands::undo::Undo;
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 use crate::store::record::approvals::Decision;
 
 #[derive(Debug, Subcommand)]
@@ -39,16 +40,16 @@ pub enum Command {
 }
 
 impl Command {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
-            Self::List(list) => list.run(context).await,
-            Self::Show(show) => show.run(context).await,
+            Self::List(list) => list.run(context).await.map(Conclusion::from),
+            Self::Show(show) => show.run(context).await.map(Conclusion::from),
             // Resuming is the same as applying, because both run the items that are still pending.
             Self::Apply(apply) | Self::Resume(apply) => apply.run(context).await,
             Self::Approve(decide) => decide.run(context, Decision::Approved).await,
             Self::Reject(decide) => decide.run(context, Decision::Rejected).await,
             Self::Cancel(cancel) => cancel.run(context).await,
-            Self::Watch(watch) => watch.run(context).await,
+            Self::Watch(watch) => watch.run(context).await.map(Conclusion::from),
             Self::Undo(undo) => undo.run(context).await,
         }
     }

@@ -1,20 +1,19 @@
 //! `whizbang operation show`: how far an operation is, and what became of its items.
 
 use clap::Args;
-use serde_json::json;
 use uuid::Uuid;
 
 use super::outcomes;
+use crate::changes::bulk::PlanOptions;
 use crate::changes::bulk::pace::lets_run;
-use crate::changes::{self, report, second_person};
-use crate::context::{Context, Previewed};
+use crate::changes::{approver, report};
+use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::printed::command;
 use crate::domain::scope::Scope;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::{ActionReason, ChangeFlags};
-use crate::store::Request;
+use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::{Operation, operation};
 use crate::store::record::outcomes::of_operation;
 use crate::store::record::retention;
@@ -38,7 +37,7 @@ impl Show {
         let Operation { action, state, actor, reason, started_at, .. } = &found;
         let since = started_at.ago(context.now());
         context.console.note(&format!("{action}, {state}; planned {since} by {actor}: {reason}"));
-        if let Some(approval) = second_person::approval_status(&found, context.now()) {
+        if let Some(approval) = approver::approval_status(&found, context.now()) {
             context.console.note(&approval);
         }
         let id = self.id;
@@ -111,49 +110,16 @@ pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) 
         .hint(format!("{} tells what became of its items", command!("operation show {id}"))))
 }
 
-/// The reason for applying, resuming or cancelling, which defaults to the operation's own. `--break-glass` needs a new
-/// reason.
-pub(super) fn reason(
-    context: &Context<'_>,
-    flags: &mut ChangeFlags,
-    operation: &Operation,
-) -> Result<ActionReason> {
+/// Defaults the reason for applying, resuming or cancelling to the operation's own. `--break-glass` needs a new reason.
+pub(super) fn inherit_reason(context: &Context<'_>, flags: &mut ChangeFlags, operation: &Operation) {
     if context.settings.reason.is_none() && !flags.break_glass {
         flags.reason.get_or_insert_with(|| operation.reason.clone());
     }
-    changes::reason(context, flags)
 }
 
-/// Builds a request to act on an existing operation, and points the store at its service.
-pub(super) fn about(
-    context: &mut Context<'_>,
-    (id, action, operation): (Uuid, Action, &Operation),
-    why: ActionReason,
-) -> Result<Request> {
-    context.store.aim_at(&operation.service)?;
-    Ok(Request {
-        operation_id: id,
-        action,
-        actor: context.actor()?,
-        reason: why.reason,
-        ticket: why.ticket,
-        selection: json!({}),
-        parameters: operation.parameters.clone(),
-        argv: context.argv.clone(),
-        named: Vec::new(),
-    })
-}
-
-/// Checks the number of items against `--expect`.
-pub(super) fn expect(operation: &Operation, expected: Option<u64>) -> Result<()> {
-    let count = operation.matched.unsigned_abs();
-    match expected.filter(|&expected| expected != count) {
-        None => Ok(()),
-        Some(expected) => Err(Error::new(
-            ExitStatus::Conflict,
-            format!("the operation has {count} items, not the {expected} of --expect"),
-        )),
-    }
+/// Repeats the warnings that the planner of an operation saw.
+pub(super) fn repeat_warnings(context: &mut Context<'_>, plan: &PlanOptions) {
+    plan.warnings.iter().for_each(|warning| context.console.warn(&format!("when planned: {warning}")));
 }
 
 /// Reads an operation. An unknown id is a conflict (6).
@@ -168,8 +134,7 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
         _ => true,
     });
     found.ok_or_else(|| {
-        context.previewed = Some(Previewed::NOT_HERE);
-        Error::new(ExitStatus::Conflict, format!("no operation has the id {id}")).hint(format!(
+        Error::not_found(format!("no operation has the id {id}")).hint(format!(
             "{} shows what is planned, {} all there was",
             command!("operation list"),
             command!("audit list")

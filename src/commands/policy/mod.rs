@@ -6,7 +6,8 @@ pub mod show;
 use clap::Subcommand;
 
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -18,9 +19,9 @@ pub enum Command {
 }
 
 impl Command {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
-            Self::Show(show) => show.run(context).await,
+            Self::Show(show) => show.run(context).await.map(Conclusion::from),
             Self::Set(set) => set.run(context).await,
         }
     }

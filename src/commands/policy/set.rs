@@ -3,17 +3,16 @@
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use serde_json::json;
-use uuid::Uuid;
 
-use crate::changes::report::{KIND, PREVIEW, report};
-use crate::changes::{self, agree};
+use crate::changes::OneStep;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
+use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::settings::environment_name;
+use crate::store::AuditedTx;
 use crate::store::record::approvals::{self, Rule};
-use crate::store::{AuditedTx, Mode, Request};
 
 /// Matches every action or every environment.
 const ANY: &str = "any";
@@ -50,9 +49,7 @@ fn actions_with_rules() -> impl Iterator<Item = &'static str> {
 
 impl Set {
     /// Sets or deletes the rule, and records that. Only the owner of our schema may do so.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let why = changes::reason(context, &self.change)?;
-        context.console.layout().shown(if self.change.dry_run { &PREVIEW } else { &KIND })?;
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let (action, environment) = (self.action, environment_name(&self.environment));
         let message = match self.over {
             Some(over) if action == Action::Look.name() => {
@@ -61,56 +58,33 @@ impl Set {
             Some(over) => format!("more than {over} items need a second person"),
             None => "the rule is deleted".to_owned(),
         };
-        let outcome = Outcome {
-            named: if environment == ANY { action.clone() } else { format!("{action} in {environment}") },
-            target: None,
-            result: if self.change.dry_run { ItemResult::Pending } else { ItemResult::Done },
-            code: None,
-            message,
-            warnings: Vec::new(),
-            after: json!({"action": action, "environment": environment, "over_items": self.over}),
-        };
-        let request = Request {
-            operation_id: Uuid::now_v7(),
-            action: Action::Policy,
-            actor: context.actor()?,
-            reason: why.reason,
-            ticket: why.ticket,
-            selection: json!({}),
-            parameters: outcome.after.clone(),
-            argv: context.argv.clone(),
-            named: vec![outcome.named.clone()],
-        };
-        if !self.change.dry_run {
-            agree(context, Action::Policy, "whizbang_operator", self.change.yes, (1, 1), |console| {
-                console.note(&format!("{}: {}", outcome.named, outcome.message));
-            })?;
-        }
-        let mode = if self.change.dry_run { Mode::DryRun } else { Mode::Apply };
-        let set = async |tx: &mut AuditedTx<'_>| {
-            match self.over {
-                Some(over_items) => {
-                    let rule = Rule { action: action.clone(), environment: environment.clone(), over_items };
-                    approvals::set_rule(tx, &rule).await?;
-                }
-                None => approvals::drop_rule(tx, &action, &environment).await?,
+        let name = if environment == ANY { action.clone() } else { format!("{action} in {environment}") };
+        let rule = json!({"action": action, "environment": environment, "over_items": self.over});
+        let set = async |tx: &mut AuditedTx<'_>| match self.over {
+            Some(over_items) => {
+                let rule = Rule { action: action.clone(), environment: environment.clone(), over_items };
+                approvals::set_rule(tx, &rule).await
             }
-            Ok(vec![outcome])
+            None => approvals::drop_rule(tx, &action, &environment).await,
         };
-        let settled =
-            context.store.mutate(&request, mode, set).await.map_err(|error| match error.status() {
-                // Replace the usual hint, because no grant would help.
-                ExitStatus::Forbidden => Error::new(
-                    ExitStatus::Forbidden,
-                    "the policy can only be changed by the owner of the schema whizbang_operator",
-                )
-                .hint("connect as the database role that ran `migrate run`")
-                .because(error),
-                _ => error,
-            })?;
-        context.adopt_server_clock();
-        let kind = if self.change.dry_run { &PREVIEW } else { &KIND };
-        report(context, kind, Action::Policy, &settled, &[], false)?;
-        Ok(ExitStatus::Ok)
+        OneStep::new(context, Action::Policy, &self.change)?
+            .items(vec![Outcome { after: rule.clone(), ..Outcome::new(name, ItemResult::Pending, message) }])
+            .parameters(rule)
+            .write(context, set)
+            .await
+            .map_err(explain_forbidden)
     }
+}
+
+/// Replaces the usual hint, because no grant would help.
+fn explain_forbidden(error: Error) -> Error {
+    if error.status() != ExitStatus::Forbidden {
+        return error;
+    }
+    Error::new(
+        ExitStatus::Forbidden,
+        "the policy can only be changed by the owner of the schema whizbang_operator",
+    )
+    .hint("connect as the database role that ran `migrate run`")
+    .because(error)
 }

@@ -9,8 +9,8 @@ pub mod report;
 use clap::Args;
 
 use self::ledger::LedgerFlags;
-use crate::changes;
 use crate::changes::bulk::pace::parse_percent;
+use crate::changes::{self, OneStep, Prompt, check_expected, warn_of_unused};
 use crate::commands::running_alone::AloneFlags;
 use crate::commands::saga;
 use crate::commands::saga::ask::Questions;
@@ -18,7 +18,7 @@ use crate::commands::saga::book;
 use crate::commands::saga::sources::SagaFlags;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult};
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeFlags;
 use crate::store::service::configured::unanswered;
@@ -27,7 +27,7 @@ const MAX_UNKNOWN: &str = "10%";
 const LIMIT: u32 = 500;
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("yes", |arg| arg.help("Has no effect: --apply does not ask")),
+#[command(mut_arg("yes", |arg| arg.help("Do not ask; --apply asks only on a terminal")),
           mut_arg("dry_run", |arg| arg.help("Only propose repairs, also with --apply")),
           mut_arg("expect", |arg| arg.help("Make no repair unless exactly this number is proposed")))]
 pub struct Reconcile {
@@ -87,6 +87,11 @@ impl Reconcile {
         let apply = self.apply && !self.change.dry_run;
         let why = if apply { Some(changes::reason(context, &self.change)?) } else { None };
         context.console.layout().shown(&report::KIND)?;
+        warn_of_unused(
+            context.console,
+            self.change.break_glass.then_some("--break-glass"),
+            "on this command",
+        );
         let ledger = self.ledger.read(context)?;
         let service = context.store.read(async |tx| {
             if apply {
@@ -112,13 +117,16 @@ impl Reconcile {
         found.ask(context, &definition, &mut questions, limits).await?;
         let too_many_unanswered = limits.too_many_unanswered(questions, 0);
         let proposed = found.cases.iter().filter(|case| case.is_repair()).count() as u64;
-        if !too_many_unanswered && self.change.expect.is_some_and(|expected| expected != proposed) {
-            return Err(Error::conflict(format!(
-                "nothing was changed: {proposed} repairs are proposed, and --expect says another number"
-            )));
+        if !too_many_unanswered {
+            check_expected(proposed, self.change.expect)?;
         }
         if let (Some(why), false) = (&why, too_many_unanswered) {
-            warn_of_production(context, &service, proposed)?;
+            OneStep::with_reason(context, Action::Reconcile, why, self.change.yes)?
+                .service(&service)
+                .items(repairs::preview(&definition, &found, limits))
+                .prompt(Prompt::OnTerminal)
+                .approve(context)
+                .await?;
             repairs::make(context, &definition, &mut found, why, &mut questions, limits, &mut lock).await?;
             book::failed_compensations(context, &definition, &service).await?;
             // Search again to close the findings of repaired sagas. The report is printed even if this fails.
@@ -152,11 +160,6 @@ impl Reconcile {
         ));
         Ok(ExitStatus::Failed)
     }
-}
-
-fn warn_of_production(context: &mut Context<'_>, service: &str, proposed: u64) -> Result<()> {
-    let count = usize::try_from(proposed).unwrap_or(usize::MAX);
-    changes::agree(context, Action::Reconcile, service, true, (count, count), |_| {}).map(drop)
 }
 
 /// The exit code for these repair results. If all were skipped, that counts as partial (3) rather than as a conflict.

@@ -5,11 +5,38 @@ use super::cases::{Case, Reconciliation};
 use crate::commands::saga::ask::Questions;
 use crate::commands::saga::repair::{self, By, Task};
 use crate::context::Context;
+use crate::domain::change::{ItemResult, Outcome};
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::{Proposal, Repair};
 use crate::error::Result;
 use crate::flags::reason::ActionReason;
 use crate::store::postgres::named_lock::NamedLock;
+
+/// The indexes of the cases to work on: every unfinished repair, and as many new ones as the limit allows.
+fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
+    let mut new = 0;
+    let is_due = |case: &Case, new: u64| {
+        if case.is_repair() { new <= limits.repairs } else { case.resumable().is_some() }
+    };
+    let mut due = Vec::new();
+    for (index, case) in found.cases.iter().enumerate() {
+        new += u64::from(case.is_repair());
+        if is_due(case, new) {
+            due.push(index);
+        }
+    }
+    due
+}
+
+/// Describes the repairs that [`make`] would attempt.
+pub(super) fn preview(definition: &Definition, found: &Reconciliation, limits: Limits) -> Vec<Outcome> {
+    let describe = |index: usize| {
+        let case = &found.cases[index];
+        let message = format!("{} ({})", task(definition, case)?.repair, super::report::message(case));
+        Some(Outcome::new(&case.saga_id, ItemResult::Pending, message))
+    };
+    due(found, limits).into_iter().filter_map(describe).collect()
+}
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering.
 ///
@@ -23,17 +50,8 @@ pub(super) async fn make(
     limits: Limits,
     lock: &mut NamedLock,
 ) -> Result<()> {
-    let mut begun = 0;
-    for case in &mut found.cases {
-        if case.resumable().is_none() && !case.is_repair() {
-            continue;
-        }
-        if case.is_repair() {
-            if begun == limits.repairs {
-                continue;
-            }
-            begun += 1;
-        }
+    for index in due(found, limits) {
+        let case = &mut found.cases[index];
         if limits.too_many_unanswered(*questions, 0) {
             return Ok(());
         }

@@ -58,6 +58,12 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
             "the invariant {invariant} could not be checked, and until it can be, no saga is repaired: {why}"
         ));
     }
+    for outcome in found.cases.iter().filter_map(|case| Some(&case.repaired.as_ref()?.outcome)) {
+        outcome
+            .warnings
+            .iter()
+            .for_each(|warning| context.console.warn(&format!("{}: {warning}", outcome.named)));
+    }
     let repairs = found.cases.iter().filter(|case| case.is_repair() && case.repaired.is_none()).count();
     match intent {
         // While an invariant cannot be checked, `--apply` would be refused, so it is not suggested.
@@ -113,7 +119,7 @@ fn problems(case: &Case) -> Vec<String> {
     case.problems.iter().map(|problem| problem.what.clone()).collect()
 }
 
-fn message(case: &Case) -> String {
+pub(super) fn message(case: &Case) -> String {
     if let Some(repaired) = &case.repaired {
         return repaired.outcome.message.clone();
     }

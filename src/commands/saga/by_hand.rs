@@ -1,22 +1,23 @@
 //! Manual repairs: the part that `saga compensate` and `saga complete` share.
 
 use clap::Args;
-use serde_json::Value;
-use uuid::Uuid;
+use serde_json::json;
 
 use super::ask::Questions;
 use super::book;
-use super::repair::{self, By, PAST_DEADLINE, Repaired, Task, hold};
+use super::repair::{self, By, PAST_DEADLINE, RepairOptions, Repaired, Task, hold};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
-use crate::changes::{self, agree, bulk, report, second_person};
-use crate::context::{Context, Previewed};
+use crate::changes::{self, OneStep};
+use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
+use crate::domain::conclusion::{Conclusion, Previewed};
 use crate::domain::finding::Finding;
 use crate::domain::saga::Definition;
 use crate::domain::saga::call::Callee;
 use crate::domain::saga::repair::{Key, ParticipantAnswer, RecordedRepair, Repair};
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::reason::{ActionReason, ChangeFlags};
+use crate::flags::reason::ChangeFlags;
+use crate::flags::recorded;
 use crate::store::record::repairs::{self, Refusal};
 use crate::store::record::{approvals, findings};
 use crate::store::{Request, Settled};
@@ -48,21 +49,15 @@ impl ByHand {
     ///
     /// Fails with conflict (6) if no saga has the id or `--expect` is not 1, and with usage (2) if several kinds have
     /// the id.
-    pub async fn run(self, context: &mut Context<'_>, repair: Repair) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>, repair: Repair) -> Result<Conclusion> {
         let why = changes::reason(context, &self.change)?;
-        context.console.layout().shown(&report::KIND)?;
-        if self.change.expect.is_some_and(|expected| expected != 1) {
-            return Err(Error::conflict(
-                "nothing was changed: one saga matches, and --expect says another number",
-            ));
-        }
+        let step = OneStep::new(context, repair.action(), &self.change)?;
         let SagaWithDefinition { definition, saga } = self.find(context).await?;
         let starts_program =
             definition.probes.iter().any(|probe| matches!(probe.call.what, Callee::Command(_)));
         if starts_program && context.fleet_member().is_some() {
             context.console.note("the saga is here, but the repair was not checked: a probe is a program, and --fleet does not start it");
-            context.previewed = Some(Previewed::ready(1));
-            return Ok(ExitStatus::Ok);
+            return Ok(Previewed::ready(1).into());
         }
         let ids = [saga.saga_id.clone()];
         let environment = context.actor()?.environment;
@@ -88,51 +83,32 @@ impl ByHand {
         let task = Task { definition: &definition, saga: &saga, invariant: &invariant, repair, by };
         let mut questions = Questions::at(RATE);
         let plan = plan(context, &task, &service, &known, &mut questions).await?;
-        if self.change.dry_run {
-            let settled = Settled { operation_id: Uuid::nil(), outcomes: vec![plan] };
-            report::report(context, &report::PREVIEW, repair.action(), &settled, &[], true)?;
-            if needs_approval {
-                context.console.note("The real run would wait for the approval of a second person.");
-            }
-            return Ok(repair::status(&settled.outcomes.iter().map(preview_result).collect::<Vec<_>>()));
-        }
-        if needs_approval {
-            return self.propose(context, &task, &service, plan, &why).await;
-        }
-        let ready = usize::from(plan.result == ItemResult::Pending);
-        agree(context, repair.action(), &service, self.change.yes, (ready, 1), |console| {
-            console.note(&format!("{}: {}", plan.named, plan.message));
-        })?;
-        let repaired = repair::run(context, &task, &why, &mut questions).await?;
-        finish(context, &definition, repair.action(), repaired).await
-    }
-
-    /// Plans a repair that a second person has to approve. With `--break-glass` it is carried out without the approval.
-    async fn propose(
-        &self,
-        context: &mut Context<'_>,
-        task: &Task<'_>,
-        service: &str,
-        plan: Outcome,
-        why: &ActionReason,
-    ) -> Result<ExitStatus> {
-        if plan.result != ItemResult::Pending {
-            return Err(Error::conflict(format!("nothing was planned: {}", plan.message)));
-        }
-        let request = repair::request(context, task, &task.key(service.to_owned()), why)?;
-        let awaits = context.store.propose(&request).await?.awaits;
-        context.console.note(&format!("{}: {}", plan.named, plan.message));
-        if awaits && !self.change.break_glass {
-            return Err(second_person::missing(request.operation_id, request.action.name()));
-        }
-        if let Err(declined) = agree(context, request.action, service, self.change.yes, (1, 1), |_| {}) {
-            context.store.cancel_operation(&request, &bulk::by(&request)).await?;
-            return Err(declined);
-        }
-        if awaits {
-            context.store.break_glass(&request, &bulk::by(&request)).await?;
-        }
-        apply(context, &request).await
+        let (is_ready, recorded) =
+            (plan.result == ItemResult::Pending, task.recorded(&task.key(service.clone())));
+        let can_be_planned = match needs_approval && !is_ready {
+            true => Err(Error::conflict(format!("nothing was planned: {}", plan.message))),
+            false => Ok(()),
+        };
+        let conclusion = step
+            .service(&service)
+            .items(vec![plan])
+            .selection(recorded.selection())
+            .parameters(json!(recorded))
+            .needs_approver(needs_approval)
+            .precondition(can_be_planned)
+            .run(context, async |context, request| {
+                if needs_approval {
+                    return apply(context, request).await;
+                }
+                let repaired = repair::run(context, &task, &why, &mut questions).await?;
+                finish(context, &definition, request.action, repaired).await
+            })
+            .await?;
+        Ok(if self.change.dry_run && !is_ready {
+            conclusion.with_status(ExitStatus::Conflict)
+        } else {
+            conclusion
+        })
     }
 
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
@@ -141,9 +117,9 @@ impl ByHand {
             sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
         match found.len() {
             1 => Ok(found.swap_remove(0)),
+            // A query that failed may hide the saga.
+            0 if status != ExitStatus::Ok => Err(Error::conflict(repair::not_one(&self.id, &[]).to_string())),
             _ => {
-                context.previewed =
-                    (found.is_empty() && status == ExitStatus::Ok).then_some(Previewed::NOT_HERE);
                 let kinds: Vec<String> = found.into_iter().map(|found| found.definition.name).collect();
                 Err(repair::not_one(&self.id, &kinds))
             }
@@ -155,15 +131,11 @@ impl ByHand {
 ///
 /// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then stays valid. Fails
 /// with declined (5) if the approval has been used already.
-pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<ExitStatus> {
-    let text = |key: &str| {
-        let missing =
-            || Error::schema(format!("this program does not know what the plan is about: no {key}"));
-        request.parameters[key].as_str().ok_or_else(missing)
-    };
-    let (name, saga_id, invariant) = (text("saga")?, text("saga_id")?, text("invariant")?);
-    let repair = text("repair")?;
-    let repair = Repair::named(repair)
+pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
+    let RepairOptions { saga: name, saga_id, invariant, repair, version, again, .. } =
+        recorded::options(&request.parameters)?;
+    let (name, saga_id, invariant) = (name.as_str(), saga_id.as_str(), invariant.as_str());
+    let repair = Repair::named(&repair)
         .ok_or_else(|| Error::schema(format!("this program does not know the repair '{repair}'")))?;
     let definitions = SagaFlags::from(name).definitions(context)?;
     let (mut found, ..) = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
@@ -171,8 +143,8 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<ExitS
         return Err(repair::not_one(saga_id, &[]));
     };
     // The approval covers this version only, so the repair does not start if the saga has changed since.
-    saga.version = request.parameters["version"].as_str().map(str::to_owned);
-    let by = By::Person { again: request.parameters["again"] == Value::Bool(true) };
+    saga.version = version;
+    let by = By::Person { again };
     let task = Task { definition: &definition, saga: &saga, invariant, repair, by };
     let planned = Request { named: vec![saga_id.to_owned()], ..request.clone() };
     let repaired = repair::run_planned(context, &task, &planned, &mut Questions::at(RATE)).await?;
@@ -185,14 +157,12 @@ async fn finish(
     definition: &Definition,
     action: Action,
     repaired: Repaired,
-) -> Result<ExitStatus> {
+) -> Result<Conclusion> {
     let service = context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?;
     book::failed_compensations(context, definition, &service).await?;
-    context.adopt_server_clock();
     let status = repair::status(&[repaired.outcome.result]);
     let settled = Settled { operation_id: repaired.operation_id, outcomes: vec![repaired.outcome] };
-    report::report(context, &report::KIND, action, &settled, &[], true)?;
-    Ok(status)
+    Ok(OneStep::report(context, action, &settled)?.with_status(status))
 }
 
 /// Picks the invariant to record the repair under, so that one problem is not repaired twice under two names.
@@ -240,15 +210,7 @@ async fn plan(
         Some(Refusal { code, why }) => (ItemResult::Skipped, Some(code.to_owned()), why),
         None => (ItemResult::Pending, None, effect(task, count, &replies)),
     };
-    Ok(Outcome {
-        named: key.saga_id.clone(),
-        target: None,
-        result,
-        code,
-        message,
-        warnings: Vec::new(),
-        after: serde_json::Value::Null,
-    })
+    Ok(Outcome { code, ..Outcome::new(key.saga_id, result, message) })
 }
 
 fn effect(task: &Task<'_>, pending: usize, replies: &[ParticipantAnswer]) -> String {
@@ -261,9 +223,4 @@ fn effect(task: &Task<'_>, pending: usize, replies: &[ParticipantAnswer]) -> Str
     };
     let (repair, saga, invariant) = (task.repair, &task.definition.name, task.invariant);
     format!("{repair} {saga} for {invariant}; now {}{held}", answers.join(", "))
-}
-
-/// For the exit code of a preview, a repair that would run counts as done.
-fn preview_result(outcome: &Outcome) -> ItemResult {
-    if outcome.result == ItemResult::Pending { ItemResult::Done } else { outcome.result }
 }

@@ -4,8 +4,9 @@ use clap::Args;
 
 use super::by_hand::ByHand;
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::saga::repair::Repair;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 
 #[derive(Args, Clone, Debug)]
 pub struct Compensate {
@@ -14,7 +15,7 @@ pub struct Compensate {
 }
 
 impl Compensate {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.by_hand.run(context, Repair::Compensate).await
     }
 }

@@ -4,8 +4,9 @@ use clap::Args;
 
 use super::by_hand::ByHand;
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::saga::repair::Repair;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 
 #[derive(Args, Clone, Debug)]
 pub struct Complete {
@@ -16,7 +17,7 @@ pub struct Complete {
 impl Complete {
     /// Plans the repair and exits with declined (5), unless `--break-glass` is given. After approval, `operation apply`
     /// carries it out.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         self.by_hand.run(context, Repair::Complete).await
     }
 }

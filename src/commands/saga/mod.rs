@@ -19,7 +19,8 @@ mod timeline;
 use clap::Subcommand;
 
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -41,15 +42,15 @@ pub enum Command {
 }
 
 impl Command {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
             Self::Compensate(compensate) => compensate.run(context).await,
             Self::Complete(complete) => complete.run(context).await,
-            Self::List(list) => list.run(context).await,
-            Self::Probe(probe) => probe.run(context).await,
-            Self::Report(report) => report.run(context).await,
-            Self::Show(show) => show.run(context).await,
-            Self::Stuck(stuck) => stuck.run(context).await,
+            Self::List(list) => list.run(context).await.map(Conclusion::from),
+            Self::Probe(probe) => probe.run(context).await.map(Conclusion::from),
+            Self::Report(report) => report.run(context).await.map(Conclusion::from),
+            Self::Show(show) => show.run(context).await.map(Conclusion::from),
+            Self::Stuck(stuck) => stuck.run(context).await.map(Conclusion::from),
         }
     }
 }

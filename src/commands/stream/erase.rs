@@ -8,8 +8,9 @@ use crate::changes::bulk::BulkFlags;
 use crate::changes::verbs::erase::Erasing;
 use crate::changes::{self, Chosen};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::ids::parse_uuid;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
 use crate::store::record::erasure;
@@ -34,7 +35,7 @@ pub struct Erase {
 }
 
 impl Erase {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let mut streams = self.ids;
         if self.all {
             let left = context.store.read(async |tx| erasure::leftovers(tx, None).await).await?;

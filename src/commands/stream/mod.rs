@@ -10,7 +10,8 @@ pub mod unpark;
 use clap::Subcommand;
 
 use crate::context::Context;
-use crate::error::{ExitStatus, Result};
+use crate::domain::conclusion::Conclusion;
+use crate::error::Result;
 
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
@@ -31,10 +32,10 @@ pub enum Command {
 }
 
 impl Command {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         match self {
-            Self::Blocked(command) => command.run(context).await,
-            Self::Show(command) => command.run(context).await,
+            Self::Blocked(command) => command.run(context).await.map(Conclusion::from),
+            Self::Show(command) => command.run(context).await.map(Conclusion::from),
             Self::Park(command) => command.run(context).await,
             Self::Unpark(command) => command.run(context).await,
             Self::Erase(command) => command.run(context).await,

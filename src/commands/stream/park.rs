@@ -10,10 +10,11 @@ use crate::changes::work::Guards;
 use crate::changes::work::retention::RetentionFlag;
 use crate::changes::{self, Chosen};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::filter::{MessageFilter, WorkFilter};
 use crate::domain::printed::command;
 use crate::domain::tools::ids::parse_uuid;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 use crate::flags::moment::Moment;
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
@@ -37,7 +38,7 @@ pub struct Park {
 }
 
 impl Park {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = stream_of(context, self.id).await?;
         let filter = WorkFilter {
             messages: MessageFilter { stream_ids: vec![stream], ..MessageFilter::default() },
@@ -45,12 +46,12 @@ impl Park {
         };
         let verb = Parking::new(Moment::none(), self.retention, self.reset, self.guards);
         let chosen = Chosen::new(Members::WorkRows(Box::new(filter)), json!({"quarantine": stream}));
-        let status = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
+        let conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         context.console.note(
             "In the outbox and in projections, later messages of the stream wait behind the parked ones. In the inbox they run.",
         );
         context.next_step("to let them run again", &command!("stream unpark {stream}"));
-        Ok(status)
+        Ok(conclusion)
     }
 }
 

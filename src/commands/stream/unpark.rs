@@ -13,8 +13,9 @@ use crate::changes::work::cap::CapFlags;
 use crate::changes::work::retention::RetentionFlag;
 use crate::changes::{self, Chosen};
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::ids::parse_uuid;
-use crate::error::{ExitStatus, Result};
+use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::Members;
 
@@ -39,7 +40,7 @@ pub struct Unpark {
 
 impl Unpark {
     /// Messages that were parked individually stay parked.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let stream = stream_of(context, self.id).await?;
         let verb = Unparking::new(self.cap, self.retention, self.guards, self.rerun);
         let chosen = Chosen::new(Members::Quarantined(stream), json!({"release": stream}));

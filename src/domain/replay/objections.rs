@@ -41,7 +41,7 @@ pub struct Rules {
     /// The service's own recovery puts messages back, and stays linked to them (facts §3.1, era E).
     pub follows_message: bool,
     /// The dead letter was selected by a filter that did not ask for held ones.
-    pub found_unasked: bool,
+    pub skip_held: bool,
 }
 
 /// All objections, the most serious first.
@@ -116,7 +116,7 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
             format!("the message was recovered from a newer dead letter, {newer}"),
         )];
     }
-    if rules.found_unasked
+    if rules.skip_held
         && let Some(keeper) = facts.details.held.as_ref().filter(|keeper| !keeper.promoted)
     {
         return vec![Objection::unless("--override-disposition", "held", keeper.sentence.clone())];
@@ -202,11 +202,13 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         && !facts.handed_over
         && restoration.lost.contains(&"is_event")
     {
-        let why = match policy(reason).max_attempts {
-            0 => format!("the service never takes back what died of {reason}"),
-            _ => "no instance of the service is alive that could take it".to_owned(),
+        let (why, remedy) = match policy(reason).max_attempts {
+            0 => (format!("the service never retries {reason} failures"), "replay it"),
+            _ => ("no instance of the service is running".to_owned(), "start an instance, or replay it"),
         };
-        let message = format!("{why}, and nothing else tells whether the message is an event");
+        let message = format!(
+            "can't tell whether the message is an event, and {why}; {remedy} while the inbox has another message of this type"
+        );
         found.push(Objection::new("service-only", message));
     } else if !rules.follows_message && NEVER_STORED.contains(&reason) && details.event.is_none() {
         let message = "its event is not in the event store, and this version of the service would not add it";
@@ -325,6 +327,10 @@ fn former_delay(details: &Details, rules: Rules) -> Option<String> {
 pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<String> {
     let details = &facts.details;
     let mut sentences: Vec<String> = details.held.iter().map(|keeper| keeper.sentence.clone()).collect();
+    if restoration.inferred.contains(&"is_event") {
+        let kind = if facts.habits.is_event == Some(true) { "an event" } else { "a command" };
+        sentences.push(format!("assuming that it is {kind}, like other messages of its type"));
+    }
     if !facts.choice.given_up.is_empty() {
         let others: Vec<String> = facts.choice.given_up.iter().map(|letter| named(letter)).collect();
         sentences.push(format!(

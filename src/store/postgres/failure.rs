@@ -8,6 +8,8 @@ use crate::error::{Error, ExitStatus};
 /// The service's function that tells whether an instance is alive (facts §1.7).
 pub const RULE: &str = "wh_instance_is_live";
 
+const NEEDS_APPROVER: &str = "WB001";
+
 /// Turns an error of the driver into one for the user. `doing` completes "could not ..".
 pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     let Some(database) =
@@ -50,6 +52,12 @@ pub struct Refusal {
     message: String,
 }
 
+/// Whether our schema refused a change because it needs an approver.
+pub fn needs_approver(error: &Error) -> bool {
+    let refusal = std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<Refusal>());
+    refusal.is_some_and(|refusal| refusal.code == NEEDS_APPROVER)
+}
+
 fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
     match sqlstate {
         "55P03" => (
@@ -68,7 +76,7 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
             ),
         ),
         // These three are our own (migration 0008).
-        "WB001" => (ExitStatus::Declined, None),
+        NEEDS_APPROVER => (ExitStatus::Declined, None),
         "WB002" => (ExitStatus::Conflict, None),
         "WB003" => (
             ExitStatus::Forbidden,

@@ -11,7 +11,7 @@ use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::failure::failure;
+use crate::store::postgres::failure::{failure, needs_approver};
 use crate::store::postgres::session::{Access, Store};
 use crate::store::service::choice::require_service;
 use crate::store::service::{notify, privileges};
@@ -41,12 +41,14 @@ pub enum Next<T> {
 }
 
 /// The result of an operation's first transaction.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub enum Begun<T> {
     Planned(Plan, T),
     Done(Settled),
     /// No operation was recorded. Holds the value of [`Next::Leave`].
     Left(T),
+    /// The policy requires an approver for a change of this size, so it was rolled back. Holds the refusal.
+    NeedsApprover(Error),
 }
 
 impl Store {
@@ -92,6 +94,7 @@ impl Store {
         match self.transact(request, mode, attempt).await {
             Ok(begun) => Ok(begun),
             Err(Attempt::Commit(error)) => Err(error),
+            Err(Attempt::Work(error)) if needs_approver(&error) => Ok(Begun::NeedsApprover(error)),
             Err(Attempt::Work(error)) => {
                 if mode == Mode::Apply && !request.named.is_empty() && leaves_record(&error) {
                     return Err(match self.record_failure(request, &error).await {
@@ -117,6 +120,7 @@ impl Store {
         };
         match self.operate(request, mode, all).await? {
             Begun::Done(settled) => Ok(settled),
+            Begun::NeedsApprover(refusal) => Err(refusal),
             Begun::Planned(..) | Begun::Left(()) => Err(Error::bug("an operation was not done")),
         }
     }

@@ -205,6 +205,14 @@ pub struct Claim {
     pub table: Option<WorkTable>,
 }
 
+/// Up to `size` ordinals, from the first member at or after `from`, and before `below`.
+#[derive(Clone, Copy, Debug)]
+pub struct Window {
+    pub from: i32,
+    pub below: Option<i32>,
+    pub size: u32,
+}
+
 /// The result of one attempt at a chunk.
 #[derive(Clone, Debug)]
 pub struct Chunk {
@@ -334,8 +342,7 @@ pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
 }
 
 impl Store {
-    /// Processes the next chunk: a window of `limit` ordinals that starts at the first member at or after `from` and
-    /// ends before `below`. Returns `None` if no member is left between these two.
+    /// Processes the next chunk. Returns `None` if no member is left in the window.
     ///
     /// `work` returns one outcome per member, in order, and pending ones stay members. Fails with conflict (6) if the
     /// operation has ended meanwhile. Any failure rolls back the whole chunk.
@@ -343,10 +350,10 @@ impl Store {
         &mut self,
         request: &Request,
         by: &Attribution,
-        (from, below): (i32, Option<i32>),
-        limit: i32,
+        Window { from, below, size }: Window,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>, &Claim) -> Result<Vec<Outcome>>,
     ) -> Result<Option<Chunk>> {
+        let limit = i32::try_from(size).unwrap_or(i32::MAX);
         self.transact(request, Mode::Apply, async |tx| {
             let operation = tx.operation_id();
             let doing = "claim the next items";

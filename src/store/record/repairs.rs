@@ -242,7 +242,8 @@ impl Store {
         key: Uuid,
         result: Option<(&repair::Result, Uuid)>,
         outcome: &Outcome,
-        (by, planned): (&Attribution, bool),
+        by: &Attribution,
+        planned: bool,
     ) -> Result<()> {
         let by = &approvals::with(by, "probes", outcome.after["probes"].clone());
         let note = async |tx: &mut AuditedTx<'_>| {

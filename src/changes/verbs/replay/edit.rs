@@ -40,8 +40,8 @@ impl Verb for Editing {
         Action::Edit
     }
 
-    fn given(&self) -> Vec<&'static str> {
-        self.replay.given()
+    fn overrides(&self) -> Vec<&'static str> {
+        self.replay.overrides()
     }
 
     fn parameters(&self) -> Value {

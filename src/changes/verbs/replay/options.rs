@@ -1,6 +1,6 @@
 //! The options of a replay, which `dlq edit` shares.
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -40,12 +40,11 @@ overrides! {
 pub struct Options {
     /// The filter's `--table`, which picks one dead letter of a message that is dead in several tables.
     #[arg(skip)]
-    #[serde(skip_deserializing)]
     pub table: Option<SourceTable>,
     /// Whether the selection is a filter that does not explicitly ask for dead letters held by a person.
     #[arg(skip)]
-    #[serde(default)]
-    pub found_unasked: bool,
+    #[serde(default, rename = "found_unasked")]
+    pub skip_held: bool,
     #[command(flatten)]
     #[serde(skip)]
     pub overrides: Overrides,
@@ -70,7 +69,7 @@ impl Default for Options {
     fn default() -> Self {
         Self {
             table: None,
-            found_unasked: false,
+            skip_held: false,
             overrides: Overrides::default(),
             max_incarnations: MAX_INCARNATIONS,
             at_tail: false,
@@ -83,7 +82,6 @@ impl Default for Options {
 impl Options {
     /// Reads the options of a recorded plan. Fails if a value cannot be read. Unknown options are ignored.
     pub fn recorded(parameters: &Value) -> Result<Self> {
-        let table = parameters["table"].as_str().and_then(|name| SourceTable::from_str(name, true).ok());
-        Ok(Self { table, overrides: Overrides::recorded(parameters), ..recorded::options(parameters)? })
+        Ok(Self { overrides: Overrides::recorded(parameters), ..recorded::options(parameters)? })
     }
 }

@@ -136,7 +136,7 @@ pub async fn plan(
             now: tx.now(),
             split_inbox: tx.capabilities().split_inbox(),
             follows_message: tx.capabilities().recovery().follows_message,
-            found_unasked: options.found_unasked,
+            skip_held: options.skip_held,
         },
         capabilities: tx.capabilities().clone(),
         now: tx.now(),
@@ -318,13 +318,12 @@ impl Planner<'_> {
 
     /// Places the accepted outbox rows of each stream in id order, then sets the effect and warnings of every item.
     fn place(&self, planned: &mut [Planned<Item>]) {
-        let (given, again) = (self.options.overrides.given(), self.options.overrides.again);
+        let (overrides, again) = (self.options.overrides.given(), self.options.overrides.again);
         let mut streams: BTreeMap<Uuid, Vec<(Uuid, usize)>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
-            let goes_in = item
-                .objections
-                .iter()
-                .all(|objection| objection.ask || objection.flag.is_some_and(|flag| given.contains(&flag)));
+            let goes_in = item.objections.iter().all(|objection| {
+                objection.ask || objection.flag.is_some_and(|flag| overrides.contains(&flag))
+            });
             if let (true, Some(known)) = (goes_in, &item.facts)
                 && known.facts.table == Some(WorkTable::Outbox)
                 && let Some(stream) = known.facts.stream_id

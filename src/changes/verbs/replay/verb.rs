@@ -93,13 +93,13 @@ impl Verb for Replaying {
         Action::Replay
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         self.options.overrides.given()
     }
 
     fn parameters(&self) -> Value {
         let mut parameters = json!(self.options);
-        parameters["overrides"] = json!(self.given());
+        parameters["overrides"] = json!(self.overrides());
         if !self.sagas.is_empty() {
             parameters["sagas"] = self.sagas.iter().map(|saga| saga.name.as_str()).collect();
         }
@@ -115,9 +115,9 @@ impl Verb for Replaying {
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.
-    fn judge_batch(&self, planned: &mut [Planned<Item>], given: &[&'static str]) {
+    fn judge_batch(&self, planned: &mut [Planned<Item>], overrides: &[&'static str]) {
         let handed_over = |item: &Planned<Item>| {
-            item.facts.as_ref().is_some_and(|known| known.facts.handed_over) && item.ready(given)
+            item.facts.as_ref().is_some_and(|known| known.facts.handed_over) && item.ready(overrides)
         };
         let count = planned.iter().filter(|item| handed_over(item)).count();
         let wait = exact(longest_wait(count as u64));

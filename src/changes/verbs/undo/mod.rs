@@ -6,18 +6,18 @@
 mod plan;
 mod verb;
 
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use uuid::Uuid;
 
 pub use self::verb::Undoing;
 use super::rerun::RerunGuard;
-use crate::changes::Verb;
 use crate::changes::work::cap;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
-use crate::flags::recorded::was_given;
+use crate::flags::recorded::{self, was_given};
 use crate::store::record::bulk::Operation;
 use crate::store::record::undo::undone_operation;
 
@@ -52,21 +52,41 @@ pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
     Ok((method, action))
 }
 
+#[derive(Deserialize, Serialize)]
+struct UndoOptions {
+    operation: Uuid,
+    undoes: String,
+    max_attempts: Option<i32>,
+}
+
 /// Rebuilds the verb from a recorded plan. Fails if this version does not know the action to undo.
-pub fn undoing(parameters: &Value) -> Result<impl Verb + use<>> {
-    let unknown = || Error::schema("this program does not know what the plan is to take back");
-    let operation = undone_operation(parameters).ok_or_else(unknown)?;
-    let named = |action: &Action| parameters["undoes"] == action.name();
-    let action = Action::ALL.iter().copied().find(named).ok_or_else(unknown)?;
-    let cap = parameters["max_attempts"].as_i64().and_then(|cap| i32::try_from(cap).ok());
+pub fn undoing(parameters: &Value) -> Result<Undoing> {
+    let UndoOptions { operation, undoes, max_attempts } = recorded::options(parameters)?;
+    let action = Action::ALL.iter().copied().find(|action| action.name() == undoes);
+    let options = action.and_then(|action| Options::new(operation, action));
+    let options =
+        options.ok_or_else(|| Error::schema("this program does not know what the plan is to take back"))?;
     Ok(Undoing::new(Options {
-        operation,
-        action,
-        method: UndoMethod::of(action).ok_or_else(unknown)?,
         reset_attempts: was_given(parameters, cap::RESET),
-        max_attempts: cap.unwrap_or(DEFAULT_MAX_ATTEMPTS),
+        max_attempts: max_attempts.unwrap_or(options.max_attempts),
         rerun: RerunGuard::recorded(parameters),
+        ..options
     }))
+}
+
+impl Options {
+    /// The default options for undoing an operation. `None` if its action cannot be undone.
+    pub fn new(operation: Uuid, action: Action) -> Option<Self> {
+        let (method, rerun) = (UndoMethod::of(action)?, RerunGuard::default());
+        Some(Self {
+            operation,
+            action,
+            method,
+            reset_attempts: false,
+            max_attempts: DEFAULT_MAX_ATTEMPTS,
+            rerun,
+        })
+    }
 }
 
 /// Explains why an action has no undo, and what to do instead.

@@ -149,14 +149,18 @@ impl Verb for Undoing {
         Action::Undo
     }
 
-    fn given(&self) -> Vec<&'static str> {
+    fn overrides(&self) -> Vec<&'static str> {
         let reset = self.options.reset_attempts.then_some(cap::RESET);
         reset.into_iter().chain(self.options.rerun.given()).collect()
     }
 
     fn parameters(&self) -> Value {
         let Options { operation, action, max_attempts, .. } = self.options;
-        json!({"operation": operation, "undoes": action.name(), "max_attempts": max_attempts})
+        json!(super::UndoOptions {
+            operation,
+            undoes: action.name().to_owned(),
+            max_attempts: Some(max_attempts)
+        })
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {

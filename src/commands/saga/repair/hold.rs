@@ -3,14 +3,16 @@
 //! Rows are promoted to held dead letters, so that they do not block what the compensation sends. If the service has no
 //! dead letters, they are parked. Projections only follow events, and are left alone.
 
-use serde_json::{Value, json};
 use uuid::Uuid;
 
-use crate::changes::verbs::disposition::Author;
-use crate::changes::verbs::hold::holding;
-use crate::changes::verbs::park::parking;
-use crate::changes::verbs::promote::promoting;
-use crate::changes::verbs::undo::undoing;
+use crate::changes::verbs::disposition::{Author, DispositionGuard};
+use crate::changes::verbs::handover::{Handover, HandoverGuard};
+use crate::changes::verbs::hold::{HoldOptions, Holding};
+use crate::changes::verbs::park::{Parking, ResetFlag};
+use crate::changes::verbs::promote::{PromoteOptions, Promoting};
+use crate::changes::verbs::undo::{self, Undoing};
+use crate::changes::work::Guards;
+use crate::changes::work::retention::RetentionFlag;
 use crate::changes::{Verb, as_part};
 use crate::context::Context;
 use crate::domain::change::Action;
@@ -19,7 +21,8 @@ use crate::domain::printed::command;
 use crate::domain::saga::{Definition, Saga};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::work_row::WorkRow;
-use crate::error::{ExitStatus, Result};
+use crate::error::{Error, ExitStatus, Result};
+use crate::flags::moment::Moment;
 use crate::store::record::repairs::{self, Refusal};
 use crate::store::service::sagas::messages;
 use crate::store::service::streams::EntryContent;
@@ -115,16 +118,21 @@ impl Held {
         self.0.iter().map(|(operation, ..)| *operation).collect()
     }
 
+    /// Says how many messages each operation holds, and where to see them.
+    pub fn warnings(&self) -> Vec<String> {
+        let warning = |(operation, _, ids): &(Uuid, Action, Vec<Uuid>)| {
+            let messages = if ids.len() == 1 { "message" } else { "messages" };
+            format!("held {} {messages} of the saga; see {}", ids.len(), command!("audit show {operation}"))
+        };
+        self.0.iter().map(warning).collect()
+    }
+
     /// Puts all messages back. If that fails, it warns and names the command to do so.
     pub async fn release(self, context: &mut Context<'_>, whole: &Request) {
         for (operation, action, ids) in self.0 {
-            let parameters = json!({
-                "operation": operation, "undoes": action.name(), "keep_attempts": true,
-                "overrides": ["--accept-deletion", "--break-at-most-once"],
-            });
-            let released = match undoing(&parameters) {
-                Ok(verb) => as_part(context, &verb, ids, whole).await.map(drop),
-                Err(error) => Err(error),
+            let released = match undo::Options::new(operation, action) {
+                Some(options) => as_part(context, &Undoing::new(options), ids, whole).await.map(drop),
+                None => Err(Error::bug(format!("'{}' cannot be undone", action.name()))),
             };
             if let Err(error) = released {
                 context.console.warn(&format!(
@@ -146,14 +154,22 @@ pub async fn hold(
 ) -> Result<Option<Refusal>> {
     let author = || Author::with_text(context, format!("{}: {}", whole.action.name(), whole.reason));
     let (rows_author, letters_author) = (author()?, author()?);
-    // Accept that the service may delete a parked row, because the record keeps a copy of it.
-    let (kept, parked): (Value, Value) =
-        (json!({"generation": pending.generation}), json!({"overrides": ["--accept-deletion"]}));
-    let rows = match &pending.generation {
-        Some(_) => held.add(context, &promoting(&kept, rows_author), &pending.rows, whole).await,
-        None => held.add(context, &parking(&parked)?, &pending.rows, whole).await,
+    let rows = if pending.generation.is_some() {
+        let options = PromoteOptions { generation: pending.generation.clone(), ..PromoteOptions::default() };
+        held.add(context, &Promoting::new(rows_author, options, Guards::default()), &pending.rows, whole)
+            .await
+    } else {
+        // Accept that the service may delete a parked row, because the record keeps a copy of it.
+        let retention = RetentionFlag { accept_deletion: true };
+        let parking = Parking::new(Moment::none(), retention, ResetFlag::default(), Guards::default());
+        held.add(context, &parking, &pending.rows, whole).await
     };
-    let letters = holding(&json!({}), letters_author, &context.settings);
+    let letters = Holding {
+        options: HoldOptions { until_deploy: false },
+        guard: DispositionGuard::default(),
+        handover: Handover::new(HandoverGuard::default(), &context.settings),
+        author: letters_author,
+    };
     let all = match rows {
         Ok(()) => held.add(context, &letters, &pending.letters, whole).await,
         failed => failed,

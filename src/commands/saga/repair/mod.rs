@@ -12,8 +12,8 @@ mod task;
 use uuid::Uuid;
 
 use self::hold::{Held, Pending};
-use self::record::outcome;
-pub use self::record::{not_one, request, status};
+pub use self::record::{RepairOptions, not_one, status};
+use self::record::{outcome, request};
 pub use self::task::{By, Task};
 use super::ask::Questions;
 use crate::changes;
@@ -55,7 +55,7 @@ struct AttemptResult {
     after: Vec<ParticipantAnswer>,
     /// The saga's version afterwards. A command may be slow, and others may write to the saga in the meantime.
     version: Option<String>,
-    held: Vec<Uuid>,
+    held: Held,
 }
 
 impl AttemptResult {
@@ -158,7 +158,7 @@ async fn end(
     let outcome = outcome(task, key, attempted);
     let result = attempted.judged.as_ref().zip(attempted.tried);
     let by = changes::bulk::by(request);
-    context.store.end_repair(request, key.id(), result, &outcome, (&by, planned)).await?;
+    context.store.end_repair(request, key.id(), result, &outcome, &by, planned).await?;
     context.store.progress().under_way(None);
     Ok(Repaired { operation_id: request.operation_id, state: attempted.state(), outcome })
 }
@@ -201,8 +201,8 @@ async fn attempt(
         if known[at].key == key.id() {
             cut_off = true;
         } else {
-            let cut_off = (known.remove(at).key, State::Refused);
-            abandon(context, request, cut_off, CUT_OFF, std::mem::take(&mut held)).await?;
+            let other = known.remove(at).key;
+            abandon(context, request, other, State::Refused, CUT_OFF, std::mem::take(&mut held)).await?;
         }
     }
     let mut attempted = match task.before(&known, key.id()) {
@@ -219,9 +219,9 @@ async fn attempt(
             }
             let before = known.iter().find(|one| one.key == key.id());
             let left = before.map_or(State::Refused, RecordedRepair::left);
-            abandon(context, request, (key.id(), left), &refusal.why, held).await?;
+            abandon(context, request, key.id(), left, &refusal.why, held).await?;
         }
-        _ => attempted.held = held.operations(),
+        _ => attempted.held = held,
     }
     Ok(attempted)
 }
@@ -255,7 +255,8 @@ async fn take_over_held(
 async fn abandon(
     context: &mut Context<'_>,
     request: &Request,
-    (key, left): (Uuid, State),
+    key: Uuid,
+    left: State,
     why: &str,
     held: Held,
 ) -> Result<()> {

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::AttemptResult;
 use super::task::{By, Task};
+use crate::changes::new_request;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::printed::command;
@@ -15,25 +17,62 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
 use crate::store::Request;
 
-/// Builds the operation of an attempt. Its parameters are enough to carry it out later.
-pub fn request(context: &Context<'_>, task: &Task<'_>, key: &Key, why: &ActionReason) -> Result<Request> {
-    let (action, by, policy) = match task.by {
-        By::Job { policy, .. } => (Action::Reconcile, "job", Some(policy.name())),
-        By::Person { .. } => (task.repair.action(), "person", None),
-    };
+/// The parameters of a repair's operation, which are enough to carry it out later.
+#[derive(Deserialize, Serialize)]
+pub struct RepairOptions {
+    pub saga: String,
+    pub saga_id: String,
+    pub invariant: String,
+    pub repair: String,
+    repair_key: Option<Uuid>,
+    by: Option<String>,
+    policy: Option<String>,
+    pub version: Option<String>,
+    #[serde(default)]
+    pub again: bool,
+}
+
+impl RepairOptions {
+    pub fn selection(&self) -> Value {
+        json!({"saga": self.saga, "saga_id": self.saga_id})
+    }
+}
+
+impl Task<'_> {
+    pub fn recorded(&self, key: &Key) -> RepairOptions {
+        let (by, policy) = match self.by {
+            By::Job { policy, .. } => ("job", Some(policy.name().to_owned())),
+            By::Person { .. } => ("person", None),
+        };
+        RepairOptions {
+            saga: key.saga.clone(),
+            saga_id: key.saga_id.clone(),
+            invariant: key.invariant.clone(),
+            repair: key.repair.name().to_owned(),
+            repair_key: Some(key.id()),
+            by: Some(by.to_owned()),
+            policy,
+            version: self.saga.version.clone(),
+            again: self.again(),
+        }
+    }
+}
+
+/// Builds the operation of an attempt.
+pub(super) fn request(
+    context: &Context<'_>,
+    task: &Task<'_>,
+    key: &Key,
+    why: &ActionReason,
+) -> Result<Request> {
+    // Policies tell a job's repairs from a person's by the action. `audit list` finds them under both names.
+    let action = if matches!(task.by, By::Job { .. }) { Action::Reconcile } else { task.repair.action() };
+    let options = task.recorded(key);
     Ok(Request {
-        operation_id: Uuid::now_v7(),
-        action,
-        actor: context.actor()?,
-        reason: why.reason.clone(),
-        ticket: why.ticket.clone(),
-        selection: json!({"saga": key.saga, "saga_id": key.saga_id}),
-        parameters: json!({
-            "saga": key.saga, "saga_id": key.saga_id, "invariant": key.invariant, "repair": key.repair.name(),
-            "repair_key": key.id(), "by": by, "policy": policy, "version": task.saga.version, "again": task.again(),
-        }),
-        argv: context.argv.clone(),
+        selection: options.selection(),
+        parameters: json!(options),
         named: vec![key.saga_id.clone()],
+        ..new_request(context, action, why)?
     })
 }
 
@@ -66,12 +105,12 @@ pub(super) fn outcome(task: &Task<'_>, key: &Key, attempted: &AttemptResult) -> 
         result,
         code,
         message,
-        warnings: Vec::new(),
+        warnings: attempted.held.warnings(),
         after: json!({
             "saga": key.saga, "saga_id": key.saga_id, "invariant": key.invariant, "repair_key": key.id(),
             "state": state.map(State::name), "version": attempted.version, "probes": {"before": answers(&attempted.before), "after": answers(&attempted.after)},
             "undone": attempted.judged.as_ref().map(|judged| &judged.undone),
-            "remains": attempted.judged.as_ref().map(|judged| &judged.remains), "held_by": attempted.held,
+            "remains": attempted.judged.as_ref().map(|judged| &judged.remains), "held_by": attempted.held.operations(),
         }),
     }
 }
@@ -107,7 +146,7 @@ pub fn status(results: &[ItemResult]) -> ExitStatus {
 /// The error for an id that does not match exactly one saga.
 pub fn not_one(saga_id: &str, kinds: &[String]) -> Error {
     match kinds {
-        [] => Error::conflict(format!("no saga that the configuration knows has the id {saga_id}")),
+        [] => Error::not_found(format!("no saga that the configuration knows has the id {saga_id}")),
         [kind, others @ ..] if others.iter().all(|other| other == kind) => {
             Error::conflict(format!("the query of saga.{kind} gives several rows for {saga_id}"))
         }

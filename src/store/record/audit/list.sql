@@ -19,7 +19,7 @@ WHERE ($1::timestamptz IS NULL
   AND ($5::timestamptz IS NULL OR o.started_at >= $5)
   AND ($6::timestamptz IS NULL OR o.started_at <= $6)
   AND ($7::text IS NULL OR o.actor LIKE $7 OR o.os_user LIKE $7)
-  AND ($8::text[] IS NULL OR o.action = ANY ($8))
+  AND ($8::text[] IS NULL OR o.action = ANY ($8) OR o.action = 'reconcile' AND o.parameters ->> 'repair' = ANY ($8))
   AND ($9::uuid IS NULL OR o.operation_id = ANY (ARRAY(
       SELECT $9
       UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.message_id = $9

@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use crate::domain::change::{ItemResult, Outcome};
 use crate::domain::printed::command;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus};
@@ -12,7 +13,7 @@ const EMERGENCY: &str =
     "only in an emergency: `--break-glass` skips the approval, which is recorded permanently";
 
 /// The error for an operation that waits for approval, with the next steps.
-pub fn missing(operation: Uuid, action: &str) -> Error {
+pub(super) fn missing(operation: Uuid, action: &str) -> Error {
     Error::new(
         ExitStatus::Declined,
         format!("{action} needs the approval of a second person, and waits for it; nothing was changed"),
@@ -23,6 +24,13 @@ pub fn missing(operation: Uuid, action: &str) -> Error {
     ))
     .hint(format!("do it then, within a day: {}", command!("operation apply {operation}")))
     .hint(EMERGENCY)
+}
+
+/// The outcome of an item whose plan waits for approval.
+pub(super) fn waiting(id: &Uuid) -> Outcome {
+    let outcome =
+        Outcome::new(id.to_string(), ItemResult::Pending, "waits for the approval of a second person");
+    Outcome { code: Some("awaiting-approval".to_owned()), ..outcome }
 }
 
 /// Describes the approval status of an operation, or returns `None` if it needs no approval.

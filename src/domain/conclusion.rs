@@ -1,0 +1,57 @@
+//! How a command ended: its exit code, and what it changed or would change.
+
+use uuid::Uuid;
+
+use crate::error::ExitStatus;
+
+#[derive(Clone, Copy, Debug)]
+pub struct Conclusion {
+    pub status: ExitStatus,
+    /// The operation, if it changed anything.
+    pub made: Option<Uuid>,
+    /// What a dry run found.
+    pub previewed: Option<Previewed>,
+}
+
+impl From<ExitStatus> for Conclusion {
+    fn from(status: ExitStatus) -> Self {
+        Self { status, made: None, previewed: None }
+    }
+}
+
+impl From<Previewed> for Conclusion {
+    fn from(previewed: Previewed) -> Self {
+        Self { status: ExitStatus::Ok, made: None, previewed: Some(previewed) }
+    }
+}
+
+impl Conclusion {
+    #[must_use]
+    pub fn with_status(self, status: ExitStatus) -> Self {
+        Self { status, ..self }
+    }
+}
+
+/// The numbers of a dry run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Previewed {
+    /// Items that would be changed, including those that there was no time to judge.
+    pub ready: u64,
+    /// Items that exist but would be left alone.
+    pub skipped: u64,
+    /// Ids that name nothing.
+    pub unknown: u64,
+    /// The operation that `undo` chose, because it was given no id.
+    pub last_change: Option<Uuid>,
+}
+
+impl Previewed {
+    /// The service does not have what the command is about.
+    pub const NOT_HERE: Self = Self { unknown: 1, ..Self::ready(0) };
+    /// The service has it, but would leave it alone.
+    pub const SKIPPED: Self = Self { skipped: 1, ..Self::ready(0) };
+
+    pub const fn ready(ready: u64) -> Self {
+        Self { ready, skipped: 0, unknown: 0, last_change: None }
+    }
+}
