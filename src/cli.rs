@@ -227,24 +227,22 @@ impl Command {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::domain::catalog;
 
     #[test]
-    fn a_printed_command_knows_what_is_a_change() {
-        fn changes(command: &clap::Command, path: &str, found: &mut Vec<String>) {
-            if command.get_arguments().any(|argument| argument.get_id() == "reason") {
-                found.push(path.to_owned());
+    fn every_command_is_declared_and_only_changes_take_a_reason() {
+        fn check(command: &clap::Command, path: &str) {
+            if !command.has_subcommands() {
+                let takes_reason = command.get_arguments().any(|argument| argument.get_id() == "reason");
+                assert!(catalog::find(path).is_some(), "`{path}` is missing in domain/catalog.rs");
+                assert_eq!(catalog::is_change(path), takes_reason, "{path}");
             }
             for below in command.get_subcommands() {
                 for name in std::iter::once(below.get_name()).chain(below.get_visible_aliases()) {
-                    changes(below, format!("{path} {name}").trim_start(), found);
+                    check(below, format!("{path} {name}").trim_start());
                 }
             }
         }
-        let mut found = Vec::new();
-        changes(&Cli::whole(), "", &mut found);
-        let mut known: Vec<&str> = crate::domain::printed::CHANGES.to_vec();
-        found.sort();
-        known.sort();
-        assert_eq!(found, known);
+        check(&Cli::whole(), "");
     }
 }

@@ -1,6 +1,7 @@
 //! The context of a database command: console, settings, store, clock and actor.
 
 use crate::domain::change::Actor;
+use crate::domain::invariant::{BuiltIn, Invariant};
 use crate::domain::printed::{Command, command};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
@@ -64,6 +65,14 @@ impl Context<'_> {
     /// 0, or 4 when nothing matched and `--fail-if-empty` was given.
     pub fn status_of_list(&self, count: u64) -> ExitStatus {
         if count == 0 && self.globals.output.fail_if_empty { ExitStatus::Empty } else { ExitStatus::Ok }
+    }
+
+    /// All invariants of the current profile.
+    ///
+    /// Fails with configuration (78) if the file was skipped, because its invariants are then unknown.
+    pub fn invariants(&self) -> Result<Vec<Invariant>> {
+        let configured = self.settings.invariants.known("which invariants there are")?.value.iter().cloned();
+        Ok(configured.chain(BuiltIn::ALL.into_iter().map(Invariant::from)).collect())
     }
 
     /// Identifies the operator for the audit record.

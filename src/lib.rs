@@ -6,6 +6,7 @@
 //! console prints them; the exit code is an `error::ExitStatus`.
 
 mod changes;
+mod checks;
 mod cli;
 mod commands;
 mod context;
@@ -19,6 +20,7 @@ mod help;
 mod input;
 mod launch;
 mod run;
+mod sagas;
 mod settings;
 mod store;
 mod ui;

@@ -11,8 +11,9 @@ use clap::{CommandFactory, Parser};
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
 use crate::commands::{check, completions, config, runbook};
+use crate::domain::catalog::{self, Effect};
 use crate::domain::check::State;
-use crate::domain::printed::{command, is_change, named_page, program, started_as};
+use crate::domain::printed::{command, named_page, program, started_as};
 use crate::domain::tools::instant::Instant;
 use crate::domain::unquoted;
 use crate::error::{Error, ExitStatus, Result};
@@ -72,13 +73,9 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     })
 }
 
-/// Commands whose exit code is a result, which is unknown if they are cut short.
-const ANSWERS: [&str; 5] = ["audit verify", "config check", "invariant check", "runbook", "saga probe"];
-
 /// Whether a command neither changes anything nor answers by its exit code.
 fn only_shows(argv: &[OsString]) -> bool {
-    let path = named(argv);
-    !is_change(&path) && !ANSWERS.contains(&path.as_str())
+    matches!(catalog::effect(&named(argv)), Effect::Reads | Effect::Local)
 }
 
 /// Whether the command is `check`, even if its arguments are invalid.

@@ -36,8 +36,7 @@ const FEW: u64 = 10;
 
 /// The totals as a sentence. Counts of zero are left out, except for the done items of a real run.
 pub(super) fn totals(action: &str, tally: Tally, subtotals: Subtotals, preview: bool) -> String {
-    let known = Action::ALL.iter().find(|known| known.name() == action);
-    let past = known.map_or("done", |known| known.past());
+    let past = action.parse().map_or("done", Action::past);
     let Tally { done, skipped, failed, pending } = tally;
     // The two sets of counts can disagree, because the operation may advance between the reads.
     let handed_over = if preview { 0 } else { subtotals.handed_over.min(pending) };

@@ -216,6 +216,8 @@ impl<'a> Change<'a> {
 
     /// An empty list of ids is normal in a pipe, so it is no error and leaves no record.
     fn report_no_ids(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let unused = self.flags.expect.filter(|&expected| expected > 0).map(|_| "--expect");
+        warn_of_unused(context.console, unused, "on an empty list of ids");
         let (nothing, overrides) = (self.settled(Vec::new()), self.verb.overrides());
         let report = ItemReport::new(self.action(), Stage::of(self.flags), &nothing);
         let conclusion = ItemReport { overrides: &overrides, ..report }.print(context)?;

@@ -64,9 +64,11 @@ pub trait List {
     fn kind(&self) -> &'static Kind<InService<Self::Line>>;
 
     /// Fetches at most `limit` rows after `after`, in the order of the list.
+    ///
+    /// Services can run different versions, so judge each row here, while the rules of its own service are at hand.
     #[allow(async_fn_in_trait, reason = "only ever called with static dispatch on one thread")]
     async fn page(
-        &self,
+        &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<Self::Key>>,
         limit: i64,
@@ -103,7 +105,7 @@ pub trait List {
     }
 
     /// Called for each row that is shown.
-    fn note_shown(&self, _row: &Self::Row) {}
+    fn note_shown(&mut self, _row: &Self::Row) {}
 
     /// The cells that are known even if the row is unreadable, by column.
     fn known(&self, _row: &Self::Row) -> Vec<(&'static str, Cell)> {
@@ -127,7 +129,7 @@ pub trait List {
 }
 
 /// Fetches and prints a list. A cursor of another list or sort order is a usage error.
-pub async fn run<L: List>(context: &mut Context<'_>, list: &L, flags: &PageFlags) -> Result<ExitStatus> {
+pub async fn run<L: List>(context: &mut Context<'_>, list: &mut L, flags: &PageFlags) -> Result<ExitStatus> {
     let mut after = flags.after.as_ref().map(Cursor::decode::<L::Key>).transpose().map_err(|error| {
         Error::usage(error.to_string()).hint("give the cursor that this same list printed")
     })?;
@@ -217,7 +219,7 @@ pub fn placeholder<R>(
 /// Fetches one page across all services in scope, with one extra row if more follow.
 async fn fetch<L: List>(
     store: &mut Store,
-    list: &L,
+    list: &mut L,
     after: Option<&(L::Key, String)>,
     prefix: &str,
     portion: u64,

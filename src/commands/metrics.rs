@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use super::check::CheckOptions;
 use super::depth;
 use super::vitals::Vitals;
+use crate::checks::CheckOptions;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;

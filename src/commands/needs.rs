@@ -1,6 +1,6 @@
 //! What needs attention in a service, according to the checks. `overview`, `watch` and `report` share this list.
 
-use super::check::Finding;
+use crate::checks::Finding;
 use crate::domain::check::State;
 use crate::domain::printed::Command;
 use crate::error::ExitStatus;

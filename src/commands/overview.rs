@@ -7,10 +7,10 @@ pub(super) use screen::screen;
 use clap::Args;
 use serde_json::json;
 
-use super::check::CheckOptions;
 use super::needs;
 use super::stream::blocked::{SURVEY_FIELDS, survey_fields};
 use super::vitals::{DiagnosedLane, Vitals};
+use crate::checks::CheckOptions;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::diagnosis::{Cause, Circumstances, Survey, SurveyScope};

@@ -2,8 +2,8 @@
 //!
 //! It comes from the checks of `check`, so all four commands agree. An unreadable part does not affect the others.
 
-use super::check::{Cached, CheckOptions, Finding, Round, run_all_checks};
 use super::needs::unknown;
+use crate::checks::{Cached, CheckOptions, Finding, Round, run_all_checks};
 use crate::domain::diagnosis::{Cause, Circumstances, Survey, cause};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;

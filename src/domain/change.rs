@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 /// What an operation does.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::EnumString, strum::IntoStaticStr, strum::VariantArray)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Action {
     /// Moves a work row to the dead letters.
     Promote,
@@ -118,37 +119,7 @@ impl Action {
         )
     }
 
-    pub const ALL: &[Self] = &[
-        Self::Promote,
-        Self::Park,
-        Self::Unpark,
-        Self::Retry,
-        Self::Release,
-        Self::Replay,
-        Self::Hold,
-        Self::Unhold,
-        Self::GiveUp,
-        Self::RetryByService,
-        Self::Note,
-        Self::Sweep,
-        Self::ReleaseCohort,
-        Self::Purge,
-        Self::Erase,
-        Self::Restore,
-        Self::Edit,
-        Self::Import,
-        Self::Resolve,
-        Self::Compensate,
-        Self::Complete,
-        Self::Reconcile,
-        Self::Undo,
-        Self::Runbook,
-        Self::Acknowledge,
-        Self::Policy,
-        Self::Look,
-        Self::Prune,
-        Self::Migrate,
-    ];
+    pub const ALL: &[Self] = <Self as strum::VariantArray>::VARIANTS;
 
     /// The past tense, for reports.
     pub const fn past(self) -> &'static str {
@@ -173,37 +144,7 @@ impl Action {
 
     /// The name in records, JSON and messages.
     pub fn name(self) -> &'static str {
-        match self {
-            Self::Promote => "promote",
-            Self::Park => "park",
-            Self::Unpark => "unpark",
-            Self::Retry => "retry",
-            Self::Release => "release",
-            Self::Replay => "replay",
-            Self::Hold => "hold",
-            Self::Unhold => "unhold",
-            Self::GiveUp => "give-up",
-            Self::RetryByService => "retry-by-service",
-            Self::Note => "note",
-            Self::Sweep => "sweep",
-            Self::ReleaseCohort => "release-cohort",
-            Self::Purge => "purge",
-            Self::Erase => "erase",
-            Self::Restore => "restore",
-            Self::Edit => "edit",
-            Self::Import => "import",
-            Self::Resolve => "resolve",
-            Self::Compensate => "compensate",
-            Self::Complete => "complete",
-            Self::Reconcile => "reconcile",
-            Self::Undo => "undo",
-            Self::Runbook => "runbook",
-            Self::Acknowledge => "acknowledge",
-            Self::Policy => "policy",
-            Self::Look => "look",
-            Self::Prune => "prune",
-            Self::Migrate => "migrate",
-        }
+        self.into()
     }
 }
 
@@ -333,7 +274,8 @@ impl<F> Planned<F> {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum ItemResult {
     Done,
     /// Left alone because of its state.
@@ -347,12 +289,7 @@ pub enum ItemResult {
 impl ItemResult {
     /// Its name in records and JSON.
     pub fn name(self) -> &'static str {
-        match self {
-            Self::Done => "done",
-            Self::Skipped => "skipped",
-            Self::Failed => "failed",
-            Self::Pending => "pending",
-        }
+        self.into()
     }
 }
 

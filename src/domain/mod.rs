@@ -4,6 +4,7 @@ pub mod approval;
 pub mod audit_chain;
 pub mod backoff;
 pub mod campaign;
+pub mod catalog;
 pub mod change;
 pub mod check;
 pub mod conclusion;

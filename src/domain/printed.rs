@@ -8,6 +8,8 @@ use std::fmt;
 use std::path::Path;
 use std::sync::OnceLock;
 
+use super::catalog::{self, Effect};
+
 /// The program is installed under both names, because the service's own tool also uses the first.
 pub const NAMES: [&str; 2] = ["whizbang", "whizbang-ops"];
 
@@ -35,54 +37,6 @@ pub fn program() -> &'static str {
 pub fn named_page(page: &str) -> String {
     page.replace("whizbang ", &format!("{} ", program()))
 }
-
-/// The commands that make changes and so need a reason, including aliases that a runbook may use.
-pub const CHANGES: &[&str] = &[
-    "promote",
-    "park",
-    "unpark",
-    "retry",
-    "release-lease",
-    "release",
-    "replay",
-    "dlq replay",
-    "dlq hold",
-    "dlq unhold",
-    "dlq give-up",
-    "dlq retry-by-service",
-    "dlq note",
-    "dlq sweep",
-    "dlq release-cohort",
-    "dlq purge",
-    "dlq restore",
-    "dlq edit",
-    "dlq import",
-    "stream park",
-    "stream quarantine",
-    "stream unpark",
-    "stream release",
-    "stream erase",
-    "finding resolve",
-    "saga compensate",
-    "saga complete",
-    "reconcile",
-    "operation apply",
-    "operation resume",
-    "operation cancel",
-    "operation approve",
-    "operation reject",
-    "operation undo",
-    "undo",
-    "policy set",
-    "audit prune",
-    "migrate run",
-];
-
-/// Commands that continue an operation, and default to its reason.
-const CONTINUATIONS: [&str; 3] = ["operation apply", "operation resume", "operation cancel"];
-
-/// Commands that need no database, and so get no connection flags.
-const WITHOUT_DATABASE: [&str; 4] = ["completions", "demo", "help", "man"];
 
 thread_local! {
     /// The connection that printed commands use. It is per thread, because each database of a fleet runs in its own.
@@ -175,15 +129,18 @@ impl Command {
         // The reason goes last, where it is easy to edit.
         let words = self.words.as_str();
         let (before, given) = words.find(" --reason ").map_or((words, ""), |at| words.split_at(at));
-        let alone = words.split(' ').next().is_some_and(|first| WITHOUT_DATABASE.contains(&first));
-        let mut connection = if alone { Connection::default() } else { CONNECTION.with_borrow(Clone::clone) };
+        let effect = catalog::effect(words);
+        let mut connection = if effect == Effect::Local {
+            Connection::default()
+        } else {
+            CONNECTION.with_borrow(Clone::clone)
+        };
         if self.whole_fleet && connection.fleet.is_some() {
             connection.profile = None;
         }
         connection.profile = self.profile.clone().or(connection.profile);
         let connection = connection.flags(self.service.as_deref());
-        let lacks_reason = !words.ends_with(" --dry-run")
-            && change(words).is_some_and(|change| !CONTINUATIONS.contains(&change));
+        let lacks_reason = !words.ends_with(" --dry-run") && effect == Effect::Changes;
         let reason = if given.is_empty() && lacks_reason { " --reason '..'" } else { given };
         format!("{} {before}{connection}{reason}", program())
     }
@@ -200,18 +157,6 @@ macro_rules! command {
     ($($words:tt)*) => { $crate::domain::printed::Command::new(format!($($words)*)) };
 }
 pub(crate) use command;
-
-/// Whether a command, without the program's name, changes something.
-pub fn is_change(command: &str) -> bool {
-    change(command).is_some()
-}
-
-/// The change that a command makes.
-fn change(command: &str) -> Option<&'static str> {
-    CHANGES.iter().copied().find(|change| {
-        command.strip_prefix(change).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
-    })
-}
 
 #[cfg(test)]
 mod tests {

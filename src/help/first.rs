@@ -5,6 +5,7 @@ use clap::{Arg, Command};
 use super::flags::{is_of_clap, table};
 use super::page::by_heading;
 use super::{Length, WIDTH, heading};
+use crate::domain::catalog::TOPICS;
 use crate::view::wrap;
 
 /// The commands an on-call engineer needs: first to investigate, then to act.
@@ -23,18 +24,6 @@ const INCIDENT: [(&str, &[&str]); 2] = [
         ],
     ),
     ("Act", &["retry", "replay", "park", "promote", "undo"]),
-];
-
-/// All commands by topic. Any that are missing here appear under "Others".
-const ALL: [(&str, &[&str]); 5] = [
-    (
-        "See what is wrong",
-        &["overview", "find", "watch", "stream", "message", "poison", "classify", "backlog"],
-    ),
-    ("Put it right", &["dlq", "retry", "replay", "park", "unpark", "promote", "release", "undo"]),
-    ("Sagas and rules", &["saga", "reconcile", "invariant", "finding"]),
-    ("Record and approval", &["operation", "audit", "report", "policy"]),
-    ("Monitoring, automation, set-up", &["check", "metrics", "runbook", "doctor", "migrate", "config"]),
 ];
 
 pub(super) fn page(program: &Command, length: Length) -> String {
@@ -66,16 +55,14 @@ fn line(program: &Command, path: &str) -> Option<(String, String)> {
 }
 
 pub(super) fn every_command(program: &Command) -> String {
-    let named = |name: &str| ALL.iter().any(|(_, names)| names.contains(&name));
-    let others: Vec<&str> = program
-        .get_subcommands()
-        .filter(|command| !command.is_hide_set())
-        .map(Command::get_name)
-        .filter(|name| !named(name))
-        .collect();
-    let groups = ALL.into_iter().chain([("Others", others.as_slice())]);
     let mut text = String::new();
-    for (title, names) in groups {
+    for (title, commands) in TOPICS {
+        let mut names: Vec<&str> =
+            commands.iter().filter_map(|command| command.path.split(' ').next()).collect();
+        names.dedup();
+        names.retain(|name| {
+            program.get_subcommands().any(|one| one.get_name() == *name && !one.is_hide_set())
+        });
         text.push_str(&format!("{}\n", heading(title)));
         for name in names {
             let Some((_, about)) = line(program, name) else { continue };

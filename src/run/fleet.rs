@@ -4,10 +4,11 @@ use clap::{CommandFactory, Parser};
 
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
-use crate::commands::{self, audit, dlq, message, poison, saga, stream};
+use crate::commands::{self, dlq, message};
 use crate::context::Context;
+use crate::domain::catalog::{self, is_change};
 use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::domain::printed::{self, command, is_change, quote};
+use crate::domain::printed::{self, command, quote};
 use crate::error::{Error, ExitStatus, Result};
 use crate::fleet::Fleet;
 use crate::launch::Launch;
@@ -50,28 +51,10 @@ pub(super) fn run(
     Ok(fleet.conclude(status))
 }
 
-/// The commands that run unchanged on each database, with the reports that are then merged.
+/// The report to merge, if the command runs unchanged on each database.
 fn merged_report(path: &str) -> Option<Outline> {
-    Some(match path {
-        "" | "overview" => commands::overview::KIND.outline(),
-        "find" => commands::find::KIND.outline(),
-        "backlog" => commands::backlog::KIND.outline(),
-        "doctor" => commands::doctor::KIND.outline(),
-        "dlq list" => dlq::list::KIND.outline(),
-        "dlq due" => dlq::due::KIND.outline(),
-        "dlq histogram" => dlq::histogram::KIND.outline(),
-        "dlq campaigns" => dlq::campaigns::KIND.outline(),
-        "finding list" => commands::finding::list::KIND.outline(),
-        "invariant list" => commands::invariant::list::KIND.outline(),
-        "poison list" => poison::list::KIND.outline(),
-        "poison histogram" => poison::histogram::KIND.outline(),
-        "stream blocked" => stream::blocked::KIND.outline(),
-        "saga list" => saga::list::KIND.outline(),
-        "saga stuck" => saga::stuck::KIND.outline(),
-        "audit list" | "operation list" => audit::list::KIND.outline(),
-        "migrate status" => commands::migrate::status::KIND.outline(),
-        _ => return None,
-    })
+    let report = catalog::find(if path.is_empty() { "overview" } else { path })?.fleet_report?;
+    commands::kinds().into_iter().find(|kind| kind.name == report)
 }
 
 /// Parses the command line again, because running a command consumes it.
@@ -131,6 +114,14 @@ fn without(argv: &[String], switches: &[&str], options: &[&str]) -> Vec<String> 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn every_report_that_a_fleet_merges_exists_once() {
+        let declared = catalog::TOPICS.iter().flat_map(|(_, commands)| *commands);
+        for report in declared.filter_map(|command| command.fleet_report) {
+            assert_eq!(commands::kinds().iter().filter(|kind| kind.name == report).count(), 1, "{report}");
+        }
+    }
 
     #[test]
     fn a_repeated_command_begins_with_its_name() {

@@ -195,19 +195,21 @@ impl Inputs<'_> {
         let profile = self.selected.profile.as_ref();
         let in_profile = |origin: &Profile| origin.origin.clone();
         let statement_timeout = problems.keep(self.server_limit(
-            ("--statement-timeout", self.flags.statement_timeout),
+            "--statement-timeout",
+            self.flags.statement_timeout,
             "WHIZBANG_STATEMENT_TIMEOUT",
             profile.and_then(|found| Some(Sourced::new(found.file.statement_timeout?, in_profile(found)))),
             STATEMENT_TIMEOUT,
         ));
         let lock_timeout = problems.keep(self.server_limit(
-            ("--lock-timeout", self.flags.lock_timeout),
+            "--lock-timeout",
+            self.flags.lock_timeout,
             "WHIZBANG_LOCK_TIMEOUT",
             None,
             LOCK_TIMEOUT,
         ));
         let connect_timeout = problems.keep(self.connect_timeout());
-        let timeout = problems.keep(self.duration(("--timeout", self.flags.timeout), "WHIZBANG_TIMEOUT"));
+        let timeout = problems.keep(self.duration("--timeout", self.flags.timeout, "WHIZBANG_TIMEOUT"));
         let schemas = problems.keep(self.schemas());
         let actor = problems.keep(self.actor());
         let reason = problems.keep(self.text("WHIZBANG_REASON"));
@@ -251,7 +253,8 @@ impl Inputs<'_> {
 
     fn duration(
         &self,
-        (flag, given): (&'static str, Option<Duration>),
+        flag: &'static str,
+        given: Option<Duration>,
         variable: &'static str,
     ) -> Result<Option<Sourced<Duration>>> {
         let found = match given {
@@ -267,19 +270,21 @@ impl Inputs<'_> {
 
     fn server_limit(
         &self,
-        flag: (&'static str, Option<Duration>),
+        flag: &'static str,
+        given: Option<Duration>,
         variable: &'static str,
         profile: Option<Sourced<Duration>>,
         default: Duration,
     ) -> Result<Sourced<Duration>> {
-        let limit = self.duration(flag, variable)?.or(profile).unwrap_or_else(|| Sourced::default(default));
+        let limit =
+            self.duration(flag, given, variable)?.or(profile).unwrap_or_else(|| Sourced::default(default));
         input::refuse_beyond_server(&limit)?;
         Ok(limit)
     }
 
     fn connect_timeout(&self) -> Result<Sourced<Duration>> {
         let own =
-            self.duration(("--connect-timeout", self.flags.connect_timeout), "WHIZBANG_CONNECT_TIMEOUT")?;
+            self.duration("--connect-timeout", self.flags.connect_timeout, "WHIZBANG_CONNECT_TIMEOUT")?;
         if let Some(own) = own {
             return Ok(own);
         }

@@ -43,7 +43,8 @@ pub struct Server {
 }
 
 /// Which servers are acceptable (`target_session_attrs`).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum WantedServer {
     Any,
     ReadWrite,
@@ -60,14 +61,7 @@ impl WantedServer {
 
     /// libpq's name.
     pub fn name(self) -> &'static str {
-        match self {
-            Self::Any => "any",
-            Self::ReadWrite => "read-write",
-            Self::ReadOnly => "read-only",
-            Self::Primary => "primary",
-            Self::Standby => "standby",
-            Self::PreferStandby => "prefer-standby",
-        }
+        self.into()
     }
 
     pub(super) fn resolve(lookup: &Lookup<'_>) -> Result<Sourced<Self>> {

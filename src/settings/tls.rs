@@ -10,7 +10,8 @@ use super::problems::Problems;
 use crate::error::{Error, Result};
 
 /// `sslmode`, with libpq's meanings.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum SslMode {
     Disable,
     /// libpq tries without TLS first. Here TLS is tried first, which is never weaker.
@@ -32,14 +33,7 @@ impl SslMode {
 
     /// libpq's name of the mode.
     pub fn name(self) -> &'static str {
-        match self {
-            Self::Disable => "disable",
-            Self::Allow => "allow",
-            Self::Prefer => "prefer",
-            Self::Require => "require",
-            Self::VerifyCa => "verify-ca",
-            Self::VerifyFull => "verify-full",
-        }
+        self.into()
     }
 
     fn parse(given: &Sourced<String>) -> Result<Self> {

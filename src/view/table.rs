@@ -129,7 +129,7 @@ fn list(
     let lanes = lanes(columns, visible, rows, layout);
     let fits = layout.width.is_none_or(|width| total(lanes.iter().map(Lane::width)) <= width);
     let (lanes_below, lanes) = lanes.into_iter().partition(|lane| !fits && lane.can_move_below());
-    draw(out, lanes, (&Overflow::default(), &lanes_below), true, layout)
+    draw(out, lanes, &Overflow::default(), &lanes_below, true, layout)
 }
 
 /// Writes rows with the last column below them. A heading appears only with `--columns`, or to tell several numbers
@@ -147,7 +147,7 @@ fn advice(
         lanes.into_iter().partition(|lane| Some(lane.column.key) == last);
     let headed = layout.columns.is_some() || lanes.iter().filter(|lane| lane.column.right).count() > 1;
     let rest = if headed { Overflow::default() } else { Overflow::of(&mut lanes, layout) };
-    draw(out, lanes, (&rest, &lanes_below), headed, layout)
+    draw(out, lanes, &rest, &lanes_below, headed, layout)
 }
 
 /// Text of the last column that wraps onto further lines.
@@ -210,7 +210,8 @@ fn fit_terminal(lanes: &mut Vec<Lane<'_>>, layout: &Layout) -> Vec<&'static str>
 fn draw(
     out: &mut dyn Write,
     mut lanes: Vec<Lane<'_>>,
-    (rest, lanes_below): (&Overflow, &[Lane<'_>]),
+    rest: &Overflow,
+    lanes_below: &[Lane<'_>],
     headed: bool,
     layout: &Layout,
 ) -> io::Result<()> {

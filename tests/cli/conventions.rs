@@ -293,3 +293,39 @@ async fn utc_and_local_choose_the_clock_of_tables_and_nothing_else(db: TestDatab
     Whizbang::new(&db).args(["message", "show", &id, "--utc", "--local"]).run().expect_status(2);
 }
 on_every_era!(utc_and_local_choose_the_clock_of_tables_and_nothing_else);
+
+/// Plans a replay whose message loses its tenant, and returns the operation.
+async fn lossy_plan(db: &TestDatabase) -> String {
+    db.insert(DeadLetter::outbox()).await;
+    let plan = ["replay", "--all", "--plan-only", "--allow-lossy", "--allow-out-of-order", "--reason", "r"];
+    Whizbang::new(db).args(plan).args(["-o", "ids"]).run().expect_status(0).stdout.trim().to_owned()
+}
+
+async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
+    let plan = lossy_plan(&db).await;
+    let apply = |more: &[&str]| {
+        Whizbang::new(&db)
+            .args(["operation", "apply", &plan, "--yes"])
+            .args(more)
+            .run()
+            .expect_status(0)
+            .stderr
+    };
+    let dry_run = apply(&["--dry-run"]);
+    assert!(!dry_run.contains("--yes"), "{dry_run}");
+    for stderr in [dry_run, apply(&[])] {
+        assert!(stderr.contains("when planned: 1 item: "), "{stderr}");
+    }
+}
+on_every_era!(a_stored_plan_keeps_its_warnings);
+
+async fn a_plan_with_an_unknown_action_is_left_alone(db: TestDatabase) {
+    let plan = lossy_plan(&db).await;
+    let rename = "UPDATE whizbang_operator.operations SET action = 'teleport'";
+    db.execute(&format!("BEGIN; SET LOCAL session_replication_role = replica; {rename}; COMMIT")).await;
+    for verb in ["apply", "approve", "cancel"] {
+        Whizbang::new(&db).args(["operation", verb, &plan, "--reason", "r", "--yes"]).run().expect_status(7);
+    }
+    assert_eq!(db.scalar::<String>("SELECT state FROM whizbang_operator.operations").await, "planned");
+}
+on_every_era!(a_plan_with_an_unknown_action_is_left_alone);

@@ -175,3 +175,28 @@ async fn a_saga_without_an_id_harms_no_other() {
     let list = Whizbang::new(&db).config(&config).args(["saga", "list"]).run().expect_status(0);
     assert!(list.stderr.contains("cannot be read"), "{}", list.stderr);
 }
+
+#[tokio::test]
+async fn on_a_terminal_repairs_need_a_yes() {
+    let (db, id) = paid("PAID").await;
+    for (answer, status, refunds) in [("n", 5, 0), ("y", 0, 1)] {
+        let program = Whizbang::new(&db).config(&by_policy("compensate"));
+        let mut terminal =
+            program.args(["reconcile", "checkout", "--apply", "--reason", "r"]).spawn_on_terminal();
+        terminal.expect(&id);
+        terminal.expect("1 of 1?");
+        terminal.send_line(answer);
+        assert_eq!(terminal.finish().status, status);
+        assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, refunds);
+    }
+}
+
+#[tokio::test]
+async fn the_audit_log_lists_a_repair_under_its_own_action_too() {
+    let (db, _) = paid("PAID").await;
+    reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
+    for (action, count) in [("compensate", 1), ("reconcile", 1), ("complete", 0)] {
+        let listed = Whizbang::new(&db).args(["audit", "list", "--action", action, "-o", "json"]).run();
+        assert_eq!(rows(&listed).len(), count, "{action}");
+    }
+}

@@ -141,6 +141,35 @@ fn no_report_is_left_out_of_the_test_of_reports() {
     assert_eq!(commands, tested);
 }
 
+/// Each flag that changes share must take effect, be refused, or draw a warning that names it.
+fn check_that_no_flag_is_ignored(
+    command: &str,
+    dry_run: impl Fn(&[&str]) -> crate::support::command::Output,
+) {
+    let program = Cli::whole();
+    let definition = command.split(' ').fold(&program, |above, name| above.find_subcommand(name).unwrap());
+    let argument =
+        |flag: &str| definition.get_arguments().find(|one| one.get_long() == flag.strip_prefix("--"));
+    let mut flags: Vec<&[&str]> = vec![&["--expect", "999"]];
+    // Only the report of a single transaction lists overrides. These flags act between transactions.
+    if dry_run(&[]).stdout.contains("\"overrides\"") {
+        flags.push(&["--reserve"]);
+        flags.push(&["--max-drift", "5%"]);
+        flags.push(&["--max-waiting", "999"]);
+        flags.push(&["--canary", "999"]);
+        flags.push(&["--stop-on-refailure", "5%"]);
+    }
+    flags.push(&["--canary-wait", "1m"]);
+    if argument("--break-glass").is_some_and(clap::Arg::is_hide_set) {
+        flags.push(&["--break-glass"]);
+    }
+    for flag in flags.into_iter().filter(|flag| argument(flag[0]).is_some()) {
+        let output = dry_run(flag);
+        let text = format!("{}{}", output.stdout, output.stderr);
+        assert!(output.status == 2 || text.contains(flag[0]), "`{command}` ignores {flag:?}: {text}");
+    }
+}
+
 async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDatabase) {
     let stream = Uuid::now_v7();
     let row = db.insert(Row::outbox().stream(stream).failed("boom").attempts(3).scheduled_in("1h")).await;
@@ -222,6 +251,18 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             }
             _ => (arguments, &[&[]]),
         };
+        if modes.len() > 1 {
+            check_that_no_flag_is_ignored(command, |flag| {
+                Whizbang::new(&db)
+                    .config(&saga::repair::by_sql())
+                    .args(command.split(' '))
+                    .args(arguments.iter().copied())
+                    .args(["--reason", "r", "--dry-run", "-o", "json"])
+                    .args(flag.iter().copied())
+                    .stdin("{}")
+                    .run()
+            });
+        }
         for mode in modes {
             let output = Whizbang::new(&db)
                 .config(&saga::repair::by_sql())

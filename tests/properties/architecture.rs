@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use whizbang::testing::Query;
 
 /// The other modules that each module may use, lowest layer first. Every module may use `error`.
-const MAY_KNOW: [(&str, &[&str]); 18] = [
+const MAY_KNOW: [(&str, &[&str]); 20] = [
     ("domain", &[]),
     ("error", &[]),
     ("input", &["domain"]),
@@ -19,14 +19,16 @@ const MAY_KNOW: [(&str, &[&str]); 18] = [
     ("flags", &["domain", "input", "settings", "ui"]),
     ("context", &["domain", "globals", "settings", "store", "ui", "view"]),
     ("changes", &["context", "domain", "flags", "input", "settings", "store", "ui", "view"]),
+    ("sagas", &["changes", "context", "domain", "flags", "settings", "store"]),
+    ("checks", &["context", "domain", "settings", "store", "view"]),
     ("launch", &["context", "domain", "globals", "settings", "store", "ui"]),
     ("fleet", &["context", "domain", "launch", "settings", "ui", "view"]),
     ("demo", &["domain", "settings", "store"]),
     (
         "commands",
         &[
-            "changes", "context", "demo", "domain", "flags", "fleet", "globals", "input", "settings",
-            "store", "ui", "view",
+            "changes", "checks", "sagas", "context", "demo", "domain", "flags", "fleet", "globals", "input",
+            "settings", "store", "ui", "view",
         ],
     ),
     ("help", &["domain", "ui", "view"]),

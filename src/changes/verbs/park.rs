@@ -117,7 +117,7 @@ impl Verb for Parking {
             {
                 item.warnings.push(cap::fate(row, DEFAULT_MAX_ATTEMPTS));
             }
-            retention::check(item, Some(until), (retention, now), self.guards.table());
+            retention::check(item, Some(until), retention, now, self.guards.table());
         }
         Ok(planned)
     }

@@ -88,7 +88,7 @@ impl Verb for Releasing {
             }
             item.warnings.extend(work::claim_warning(row, tx.capabilities()));
             let due = row.scheduled_for;
-            self.renewals.check(item, due, (retention, now), self.guards.table());
+            self.renewals.check(item, due, retention, now, self.guards.table());
         }
         Ok(planned)
     }

@@ -103,7 +103,7 @@ impl Verb for Retrying {
                 item.warnings.extend(self.lines.freezes(row));
             }
             item.warnings.extend(work::claim_warning(row, tx.capabilities()));
-            self.renewals.check(item, at, (retention, now), self.guards.table());
+            self.renewals.check(item, at, retention, now, self.guards.table());
             self.cap.check(item);
         }
         rerun::check_work_rows(tx, &mut planned, |row| row.parked().then_some((row.table, row.message_id)))

@@ -130,7 +130,7 @@ impl Verb for Unparking {
             item.objections.extend(work::coalescing(row));
             item.warnings.extend(work::claim_warning(row, tx.capabilities()));
             let due = back.get(&row.message_id).and_then(|back| back.scheduled_for);
-            self.renewals.check(item, due, (retention, now), self.guards.table());
+            self.renewals.check(item, due, retention, now, self.guards.table());
             self.cap.check(item);
         }
         rerun::check_work_rows(tx, &mut planned, |row| row.parked().then_some((row.table, row.message_id)))

@@ -53,7 +53,8 @@ impl Renewals {
         &self,
         item: &mut Planned<WorkRow>,
         due: Option<Instant>,
-        (retention, now): (Duration, Instant),
+        retention: Duration,
+        now: Instant,
         table: Option<WorkTable>,
     ) {
         let Some(row) = item.facts.as_ref().filter(|row| row.table == WorkTable::Inbox) else { return };
@@ -62,7 +63,7 @@ impl Renewals {
         let helps = runs <= now.saturating_add(retention).saturating_sub(MARGIN);
         if young || !helps {
             self.0.borrow_mut().remove(&row.message_id);
-            return check(item, due, (retention, now), table);
+            return check(item, due, retention, now, table);
         }
         self.0.borrow_mut().insert(row.message_id);
         item.effect.push_str("; received_at is set to now, so that the service does not delete it first");
@@ -95,11 +96,12 @@ impl Renewals {
 pub fn check(
     item: &mut Planned<WorkRow>,
     due: Option<Instant>,
-    (retention, now): (Duration, Instant),
+    retention: Duration,
+    now: Instant,
     table: Option<WorkTable>,
 ) {
     let Some(row) = &item.facts else { return };
-    match fate(row, due, (retention, now), table) {
+    match fate(row, due, retention, now, table) {
         Some(message) if due.is_some_and(|due| due > now) => {
             item.objections.push(Objection::unless(ACCEPT_DELETION, "deletion", message));
         }
@@ -111,7 +113,8 @@ pub fn check(
 pub fn fate(
     row: &WorkRow,
     due: Option<Instant>,
-    (retention, now): (Duration, Instant),
+    retention: Duration,
+    now: Instant,
     table: Option<WorkTable>,
 ) -> Option<String> {
     let deleted = row.created_at.saturating_add(retention);

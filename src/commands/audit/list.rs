@@ -1,7 +1,5 @@
 //! `whizbang audit list`: who changed what, when and why. It needs only our own schema, not a service.
 
-use std::cell::{Cell, RefCell};
-
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
@@ -81,9 +79,9 @@ impl List {
             ticket: flags.ticket,
             states: flags.states,
         };
-        let changes = Operations::new(context, filter, self.sort, "No recorded change matches.");
-        let status = listing::run(context, &changes, &self.page).await?;
-        if changes.own.1.get() {
+        let mut changes = Operations::new(context, filter, self.sort, "No recorded change matches.");
+        let status = listing::run(context, &mut changes, &self.page).await?;
+        if changes.showed_own {
             context.next_step("to take back your last change", &command!("undo"));
         }
         Ok(status)
@@ -102,9 +100,9 @@ pub async fn operations(
     };
     let filter = OperationFilter { services, states, ..OperationFilter::default() };
     let empty_note = "No operation waits for an approval, is planned or under way.";
-    let open = Operations::new(context, filter, TimeOrder::Newest, empty_note);
-    let status = listing::run(context, &open, page).await?;
-    if let Some((id, state)) = open.unfinished.take() {
+    let mut open = Operations::new(context, filter, TimeOrder::Newest, empty_note);
+    let status = listing::run(context, &mut open, page).await?;
+    if let Some((id, state)) = open.unfinished {
         next_steps::print(context.console, &steps_to_finish(id, &state));
     }
     Ok(status)
@@ -125,10 +123,11 @@ struct Operations {
     order: TimeOrder,
     /// With `--wide`, columns replace the details below each row.
     wide: bool,
-    /// The current actor, and whether one of their changes was shown.
-    own: (Option<String>, Cell<bool>),
+    actor: Option<String>,
+    /// Whether a change of the current actor was shown.
+    showed_own: bool,
     /// The id and state of the first running operation shown with pending items, or else of the first open one.
-    unfinished: RefCell<Option<(Uuid, String)>>,
+    unfinished: Option<(Uuid, String)>,
     empty_note: &'static str,
 }
 
@@ -140,8 +139,8 @@ impl Operations {
         empty_note: &'static str,
     ) -> Self {
         let wide = context.console.layout().wide;
-        let own = (context.actor().ok().map(|actor| actor.name), Cell::default());
-        Self { filter, order, wide, own, unfinished: RefCell::default(), empty_note }
+        let actor = context.actor().ok().map(|actor| actor.name);
+        Self { filter, order, wide, actor, showed_own: false, unfinished: None, empty_note }
     }
 }
 
@@ -155,8 +154,7 @@ pub(in crate::commands) fn counts(row: &Operation) -> String {
     if row.action == Action::Look.name() {
         return looks::count(&row.selection);
     }
-    let known = Action::ALL.iter().find(|action| action.name() == row.action);
-    let past = known.map_or("done", |action| action.past());
+    let past = row.action.parse().map_or("done", Action::past);
     let counts =
         [(row.done, past), (row.skipped, "skipped"), (row.failed, "failed"), (row.pending, "not done")];
     let some = counts.iter().filter(|(count, _)| *count > 0);
@@ -203,7 +201,7 @@ impl listing::List for Operations {
     }
 
     async fn page(
-        &self,
+        &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
@@ -220,10 +218,9 @@ impl listing::List for Operations {
         place.order() == self.order
     }
 
-    fn note_shown(&self, row: &Operation) {
-        let (name, shown) = &self.own;
-        shown.set(shown.get() || row.action != Action::Look.name() && Some(&row.actor) == name.as_ref());
-        let mut unfinished = self.unfinished.borrow_mut();
+    fn note_shown(&mut self, row: &Operation) {
+        self.showed_own |= row.action != Action::Look.name() && Some(&row.actor) == self.actor.as_ref();
+        let unfinished = &mut self.unfinished;
         let first = unfinished.as_ref().is_none_or(|(_, state)| row.state == "running" && state != "running");
         let open = matches!(row.state.as_str(), "awaiting-approval" | "planned" | "running");
         if first && open && row.pending > 0 {

@@ -5,9 +5,9 @@
 use clap::Args;
 use serde_json::json;
 
-use super::judge::Finding;
 use super::run::names;
 use crate::changes::{OneStep, Prompt};
+use crate::checks::judge::Finding;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::check::{State, numbers};

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use serde_json::json;
 
-use super::judge::Finding;
+use crate::checks::judge::Finding;
 use crate::context::Context;
 use crate::domain::check::{Measured, Range, State, Value, perfdata, plain};
 use crate::domain::printed::Command;

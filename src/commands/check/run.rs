@@ -6,10 +6,11 @@ use clap::Args;
 use clap::builder::PossibleValuesParser;
 
 use super::acknowledge;
-use super::cache::CheckOptions;
-use super::judge::{Finding, ThresholdOverrides, chosen};
-use super::probes::{PROBES, Probe};
-use super::{report, round};
+use super::report;
+use crate::checks::cache::CheckOptions;
+use crate::checks::judge::{Finding, ThresholdOverrides, chosen};
+use crate::checks::probes::{PROBES, Probe};
+use crate::checks::round;
 use crate::commands::depth;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;

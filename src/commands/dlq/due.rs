@@ -1,6 +1,5 @@
 //! `whizbang dlq due`: what the service will recover by itself, and when.
 
-use std::cell::{Cell, RefCell};
 use std::collections::BTreeSet;
 
 use clap::Args;
@@ -45,9 +44,13 @@ impl Due {
             return Err(Error::usage(format!("the service never puts back by itself what is {status}"))
                 .hint(format!("ask for --status pending or recovering, or see {}", command!("dlq list"))));
         }
-        let (now, recovery, campaigns) = (Cell::new(Instant::Infinity), Cell::default(), Cell::default());
-        let list = DueLetters { filter, now, recovery, campaigns, without_instance: RefCell::default() };
-        listing::run(context, &list, &self.page).await
+        let mut list = DueLetters {
+            filter,
+            scan_notes: BTreeSet::new(),
+            campaigns: 0,
+            without_instance: BTreeSet::new(),
+        };
+        listing::run(context, &mut list, &self.page).await
     }
 }
 
@@ -61,19 +64,26 @@ const CAMPAIGNS: i64 = 100;
 
 struct DueLetters {
     filter: DeadLetterFilter,
-    /// The server's clock.
-    now: Cell<Instant>,
-    recovery: Cell<RecoveryRules>,
+    /// How the services scan for due dead letters, which depends on their versions.
+    scan_notes: BTreeSet<String>,
     /// Canary campaigns that are under way.
-    campaigns: Cell<usize>,
+    campaigns: usize,
     /// Services without a live instance. They recover nothing.
-    without_instance: RefCell<BTreeSet<String>>,
+    without_instance: BTreeSet<String>,
 }
 
 pub struct DueLetter {
     letter: DeadLetter,
     due_at: Instant,
     next: Next,
+}
+
+impl DueLetter {
+    fn new(letter: DeadLetter, rules: RecoveryRules, now: Instant) -> Self {
+        // A dead letter without a recovery time is due at once, even if its time of death is in the future.
+        let due_at = letter.next_recovery_at.unwrap_or(letter.dead_lettered_at.min(now));
+        Self { due_at, next: letter.next(rules), letter }
+    }
 }
 
 /// Soonest first.
@@ -93,7 +103,7 @@ impl Position for Place {
 }
 
 impl listing::List for DueLetters {
-    type Row = (DuePlace, Decoded<(DeadLetter, Option<Judgement>)>);
+    type Row = (DuePlace, Decoded<(DueLetter, Option<Judgement>)>);
     type Line = DueLetter;
     type Key = Place;
 
@@ -102,35 +112,38 @@ impl listing::List for DueLetters {
     }
 
     async fn page(
-        &self,
+        &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
         _shown: &Shown,
     ) -> Result<Vec<Self::Row>> {
-        self.now.set(tx.now());
-        self.recovery.set(tx.capabilities().recovery());
+        let (now, rules) = (tx.now(), tx.capabilities().recovery());
+        self.scan_notes.insert(scan_note(rules));
         if after.is_none() && instances::live(tx).await?.is_empty() {
-            self.without_instance.borrow_mut().insert(tx.capabilities().service.clone());
+            self.without_instance.insert(tx.capabilities().service.clone());
         }
         if after.is_none() && tx.capabilities().reads("wh_dlq_probe_campaigns") && campaigns::any(tx).await? {
             let campaigns = campaigns::list(tx, CAMPAIGNS).await?.unwrap_or_default();
             let running = campaigns.iter().filter(|cohort| cohort.is_running()).count();
-            self.campaigns.set(self.campaigns.get() + running);
+            self.campaigns += running;
         }
         let found =
             due::list(tx, &self.filter, after.map(|after| (after.key.0, after.inclusive)), limit).await?;
         let (places, rows): (Vec<DuePlace>, Vec<Decoded<DeadLetter>>) = found.into_iter().unzip();
         let asked = !self.filter.messages.verdicts.is_empty();
         let judgements = judged_letters(tx, &self.filter.messages, asked, &rows).await?;
-        let rows = rows.into_iter().zip(judgements).map(|(row, judgement)| row.map(|row| (row, judgement)));
+        let rows = rows
+            .into_iter()
+            .zip(judgements)
+            .map(|(row, judgement)| row.map(|row| (DueLetter::new(row, rules, now), judgement)));
         Ok(places.into_iter().zip(rows).collect())
     }
 
     fn keep(&self, (_, row): &Self::Row) -> bool {
         match row {
             Decoded::Read((row, judgement)) => {
-                self.filter.messages.admits(row.error_text.as_deref(), judgement.as_ref())
+                self.filter.messages.admits(row.letter.error_text.as_deref(), judgement.as_ref())
             }
             Decoded::Unreadable(_) => !self.filter.messages.is_judged(),
         }
@@ -153,16 +166,11 @@ impl listing::List for DueLetters {
     }
 
     fn line(&self, (_, row): Self::Row) -> Decoded<DueLetter> {
-        row.map(|(letter, _)| {
-            // A dead letter without a recovery time is due at once, even if its time of death is in the future.
-            let due_at = letter.next_recovery_at.unwrap_or(letter.dead_lettered_at.min(self.now.get()));
-            let next = letter.next(self.recovery.get());
-            DueLetter { letter, due_at, next }
-        })
+        row.map(|(due, _)| due)
     }
 
     fn notes(&self) -> Vec<String> {
-        let campaigns = match self.campaigns.get() {
+        let campaigns = match self.campaigns {
             0 => None,
             1 => Some("a canary campaign is under way".to_owned()),
             count => Some(format!("{count} canary campaigns are under way")),
@@ -170,13 +178,12 @@ impl listing::List for DueLetters {
         let campaigns = campaigns.map(|running| {
             format!("{running}, by which the service also puts back held dead letters, which are not listed here: see {}", command!("dlq campaigns"))
         });
-        let without_instance = self.without_instance.borrow();
-        let without_instance = without_instance.iter().map(|service| {
+        let without_instance = self.without_instance.iter().map(|service| {
             format!(
                 "no instance of {service} is alive: none of its dead letters is put back until one starts"
             )
         });
-        [scan_note(self.recovery.get())].into_iter().chain(campaigns).chain(without_instance).collect()
+        self.scan_notes.iter().cloned().chain(campaigns).chain(without_instance).collect()
     }
 }
 

@@ -1,6 +1,5 @@
 //! `whizbang dlq list`: dead letters, newest first unless asked otherwise.
 
-use std::cell::RefCell;
 use std::path::PathBuf;
 
 use clap::Args;
@@ -54,11 +53,10 @@ impl List {
         }
         let typed = self.filter.typed(None);
         let filter = self.filter.filter(&context.settings)?;
-        let shown = RefCell::default();
-        let list = DeadLetters { filter, order: self.sort, typed, shown };
-        let status = listing::run(context, &list, &self.page).await?;
+        let mut list = DeadLetters { filter, order: self.sort, typed, shown: Vec::new() };
+        let status = listing::run(context, &mut list, &self.page).await?;
         let Some(file) = self.fail_if_new else { return Ok(status) };
-        let shown = list.shown.take();
+        let shown = list.shown;
         let all = self.page.after.is_none() && (shown.len() as u64) < self.page.limit;
         Ok(if reported::any_new(&file, &shown, all)? { ExitStatus::Found } else { status })
     }
@@ -70,7 +68,7 @@ struct DeadLetters {
     /// The filter as command-line flags, for suggested commands.
     typed: String,
     /// The dead letters that were shown, for `--fail-if-new`.
-    shown: RefCell<Vec<Uuid>>,
+    shown: Vec<Uuid>,
 }
 
 /// A dead letter and what happens to it next.
@@ -94,7 +92,7 @@ impl listing::List for DeadLetters {
     }
 
     async fn page(
-        &self,
+        &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
@@ -144,8 +142,8 @@ impl listing::List for DeadLetters {
         capabilities.dead_letter_home().to_owned()
     }
 
-    fn note_shown(&self, row: &Self::Row) {
-        self.shown.borrow_mut().push(match row {
+    fn note_shown(&mut self, row: &Self::Row) {
+        self.shown.push(match row {
             Decoded::Read(ListedLetter { letter, .. }) => letter.dead_letter_id,
             Decoded::Unreadable(odd) => odd.id,
         });

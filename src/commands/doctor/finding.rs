@@ -3,7 +3,8 @@
 use crate::error::{Error, ExitStatus, Result};
 use crate::view::{Column, Kind, Shape};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Status {
     Ok,
     /// Worth knowing.
@@ -16,12 +17,7 @@ pub enum Status {
 
 impl Status {
     fn name(self) -> &'static str {
-        match self {
-            Self::Ok => "ok",
-            Self::Note => "note",
-            Self::Warning => "warning",
-            Self::Problem => "problem",
-        }
+        self.into()
     }
 }
 

@@ -1,8 +1,6 @@
 //! `whizbang finding list`: findings of invariant checks, newest first by default. It needs only our own schema, not a
 //! service.
 
-use std::cell::OnceCell;
-
 use clap::Args;
 use clap::builder::PossibleValuesParser;
 use uuid::Uuid;
@@ -62,9 +60,9 @@ impl List {
         let (since, until) = (bound("--since", since)?, bound("--until", until)?);
         let services = services(context);
         let filter = FindingFilter { services, invariants, states, severities, sagas, since, until };
-        let findings = Findings { filter, order: self.sort, first: OnceCell::new() };
-        let status = listing::run(context, &findings, &self.page).await?;
-        if let Some(id) = findings.first.get() {
+        let mut findings = Findings { filter, order: self.sort, first: None };
+        let status = listing::run(context, &mut findings, &self.page).await?;
+        if let Some(id) = findings.first {
             context.next_step("to see the first of them and what helps", &command!("finding show {id}"));
         }
         Ok(status)
@@ -83,7 +81,7 @@ struct Findings {
     filter: FindingFilter,
     order: TimeOrder,
     /// The first finding shown.
-    first: OnceCell<Uuid>,
+    first: Option<Uuid>,
 }
 
 /// When it was first seen, and its id.
@@ -103,7 +101,7 @@ impl listing::List for Findings {
     }
 
     async fn page(
-        &self,
+        &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
@@ -120,8 +118,8 @@ impl listing::List for Findings {
         place.order() == self.order
     }
 
-    fn note_shown(&self, row: &Finding) {
-        self.first.get_or_init(|| row.finding_id);
+    fn note_shown(&mut self, row: &Finding) {
+        self.first.get_or_insert(row.finding_id);
     }
 
     fn line(&self, row: Finding) -> Decoded<Finding> {

@@ -15,7 +15,7 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::Origin;
-use crate::store::record::findings::{InvariantCheck, RecordedFinding};
+use crate::store::record::findings::{InvariantCheck, RecordedFinding, unsettled};
 use crate::store::service::invariants::{self, Answer};
 use crate::view::{Cell, Column, Kind, Shape, Summary};
 
@@ -168,11 +168,6 @@ pub(in crate::commands) async fn violations(
     let recorded = result.recorded.unwrap_or_default();
     let found = result.answer.map(|answer| answer.violations).unwrap_or_default();
     Ok(Ok(unsettled(found, &recorded)))
-}
-
-pub(in crate::commands) fn unsettled(found: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
-    let settled = |key: &str| recorded.iter().any(|one| one.key == key && one.state == "resolved");
-    found.into_iter().filter(|one| !settled(&one.key)).collect()
 }
 
 impl CheckResult {

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 
-use super::selection;
 use crate::context::Context;
 use crate::domain::invariant::{Invariant, Query};
 use crate::domain::printed::command;
@@ -18,7 +17,7 @@ pub struct List {}
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let invariants = selection::all(context)?;
+        let invariants = context.invariants()?;
         let services = context
             .store
             .read_each(async |tx| Ok((tx.capabilities().clone(), findings::last_checks(tx).await?)))

@@ -6,8 +6,6 @@ mod selection;
 
 use clap::Subcommand;
 
-pub use selection::all;
-
 use crate::context::Context;
 use crate::error::{ExitStatus, Result};
 

@@ -3,20 +3,12 @@
 use std::collections::BTreeSet;
 
 use crate::context::Context;
-use crate::domain::invariant::{BuiltIn, Invariant};
+use crate::domain::invariant::Invariant;
 use crate::error::{Error, Result};
-
-/// All invariants of the current profile.
-///
-/// Fails with configuration (78) if the file was skipped, because its invariants are then unknown.
-pub fn all(context: &Context<'_>) -> Result<Vec<Invariant>> {
-    let configured = context.settings.invariants.known("which invariants there are")?.value.iter().cloned();
-    Ok(configured.chain(BuiltIn::ALL.into_iter().map(Invariant::from)).collect())
-}
 
 /// The invariants with these names, or all if `names` is empty.
 pub fn named(context: &Context<'_>, names: &[String]) -> Result<Vec<Invariant>> {
-    let all = all(context)?;
+    let all = context.invariants()?;
     let wanted: BTreeSet<&str> = names.iter().map(String::as_str).collect();
     if let Some(unknown) = wanted.iter().find(|name| !all.iter().any(|known| known.name == **name)) {
         let known: Vec<&str> = all.iter().map(|known| known.name.as_str()).collect();

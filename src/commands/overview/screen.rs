@@ -4,7 +4,7 @@ use anstyle::{AnsiColor, Style};
 use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
-use crate::commands::check::Finding;
+use crate::checks::Finding;
 use crate::commands::needs::{needs, not_applicable, unknown};
 use crate::commands::vitals::Vitals;
 use crate::domain::check::State;

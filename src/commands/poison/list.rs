@@ -63,13 +63,13 @@ impl List {
         } else if !filter.messages.counts_attempts() {
             filter.messages.attempts.least = Some(DEFAULT_MAX_ATTEMPTS);
         }
-        let list = PoisonCandidates {
+        let mut list = PoisonCandidates {
             filter,
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
             order: self.sort,
         };
-        listing::run(context, &list, &self.page).await
+        listing::run(context, &mut list, &self.page).await
     }
 }
 
@@ -162,7 +162,7 @@ impl listing::List for PoisonCandidates {
     }
 
     async fn page(
-        &self,
+        &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,

@@ -8,9 +8,6 @@ use serde_json::{Value, json};
 
 use super::Limits;
 use crate::commands::invariant::check::violations;
-use crate::commands::saga::ask::Questions;
-use crate::commands::saga::book;
-use crate::commands::saga::repair::{PAST_DEADLINE, Repaired};
 use crate::context::Context;
 use crate::domain::change::ItemResult;
 use crate::domain::invariant::{RepairPolicy, Violation};
@@ -20,6 +17,9 @@ use crate::domain::saga::stuck::for_so_long;
 use crate::domain::saga::{Definition, Saga, Standing};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
+use crate::sagas::ask::Questions;
+use crate::sagas::book;
+use crate::sagas::repair::{PAST_DEADLINE, Repaired};
 use crate::store::record::repairs;
 use crate::store::service::sagas;
 
@@ -210,16 +210,11 @@ pub(super) async fn find(
     }
     let Sweep { overdue, differences, mut sagas, mut found, .. } = sweep;
     let mut problems =
-        record_findings(context, (definition, service), (PAST_DEADLINE, definition.repair), overdue).await?;
+        record_findings(context, definition, service, PAST_DEADLINE, definition.repair, overdue).await?;
     if compared {
         problems.extend(
-            record_findings(
-                context,
-                (definition, service),
-                ("ledger", Some(RepairPolicy::Human)),
-                differences,
-            )
-            .await?,
+            record_findings(context, definition, service, "ledger", Some(RepairPolicy::Human), differences)
+                .await?,
         );
     }
     problems.extend(check_invariants(context, definition, service, &mut found.unchecked).await?);
@@ -243,17 +238,21 @@ pub(super) async fn find(
 /// Records violations as findings, and returns those that nobody has settled.
 async fn record_findings(
     context: &mut Context<'_>,
-    of: (&Definition, &str),
-    (what, policy): (&str, Option<RepairPolicy>),
+    definition: &Definition,
+    service: &str,
+    what: &str,
+    policy: Option<RepairPolicy>,
     noted: DescribedViolations,
 ) -> Result<Vec<(Violation, Problem)>> {
     let words: BTreeMap<String, String> =
         noted.iter().map(|(violation, words)| (violation.key.clone(), words.clone())).collect();
     let violations = noted.into_iter().map(|(violation, _)| violation).collect();
-    let open = book::keep(context, of, (what, policy.unwrap_or(RepairPolicy::Human)), violations).await?;
+    let open =
+        book::keep(context, definition, service, what, policy.unwrap_or(RepairPolicy::Human), violations)
+            .await?;
     let with_problem = |violation: Violation| {
         let what_is_wrong = words.get(&violation.key).cloned().unwrap_or_default();
-        (violation, Problem { invariant: of.0.own_invariant(what), policy, what: what_is_wrong })
+        (violation, Problem { invariant: definition.own_invariant(what), policy, what: what_is_wrong })
     };
     Ok(open.into_iter().map(with_problem).collect())
 }

@@ -12,15 +12,15 @@ use self::ledger::LedgerFlags;
 use crate::changes::bulk::pace::parse_percent;
 use crate::changes::{self, OneStep, Prompt, check_expected, warn_of_unused};
 use crate::commands::running_alone::AloneFlags;
-use crate::commands::saga;
-use crate::commands::saga::ask::Questions;
-use crate::commands::saga::book;
 use crate::commands::saga::sources::SagaFlags;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeFlags;
+use crate::sagas::ask::Questions;
+use crate::sagas::book;
+use crate::sagas::repair;
 use crate::store::service::configured::unanswered;
 
 const MAX_UNKNOWN: &str = "10%";
@@ -164,7 +164,7 @@ impl Reconcile {
 
 /// The exit code for these repair results. If all were skipped, that counts as partial (3) rather than as a conflict.
 fn status(results: &[ItemResult]) -> ExitStatus {
-    match saga::repair::status(results) {
+    match repair::status(results) {
         ExitStatus::Conflict => ExitStatus::Partial,
         status => status,
     }

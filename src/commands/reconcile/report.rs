@@ -4,13 +4,13 @@ use serde_json::json;
 
 use super::Intent;
 use super::cases::{Case, Reconciliation};
-use crate::commands::saga::ask::Questions;
 use crate::context::Context;
 use crate::domain::change::ItemResult;
 use crate::domain::printed::command;
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::Proposal;
 use crate::error::{ExitStatus, Result};
+use crate::sagas::ask::Questions;
 use crate::view::{Column, Kind, Shape, Summary};
 
 pub(super) fn report(

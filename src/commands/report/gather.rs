@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::incident::{Change, ErrorGroup, Gap, Incident, Largest, Part, Stuck, Task};
 use super::{Report, money};
+use crate::checks::CheckOptions;
 use crate::commands::audit::list::counts;
-use crate::commands::check::CheckOptions;
 use crate::commands::needs;
 use crate::commands::vitals::Vitals;
 use crate::context::Context;

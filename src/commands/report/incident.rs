@@ -63,7 +63,8 @@ pub struct Sum {
     pub unknown: i64,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Source {
     DeadLetters,
     NotRecovered,
@@ -102,7 +103,8 @@ pub struct Gap {
     pub failed: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Part {
     DeadLetters,
     StuckStreams,
@@ -116,27 +118,13 @@ pub enum Part {
 
 impl Part {
     pub fn name(self) -> &'static str {
-        match self {
-            Self::DeadLetters => "dead-letters",
-            Self::StuckStreams => "stuck-streams",
-            Self::Backlog => "backlog",
-            Self::Errors => "errors",
-            Self::Customers => "customers",
-            Self::Money => "money",
-            Self::Changes => "changes",
-            Self::Needs => "needs",
-        }
+        self.into()
     }
 }
 
 impl Source {
     pub fn name(self) -> &'static str {
-        match self {
-            Self::DeadLetters => "dead-letters",
-            Self::NotRecovered => "not-recovered",
-            Self::OpenSagas => "open-sagas",
-            Self::StuckSagas => "stuck-sagas",
-        }
+        self.into()
     }
 }
 

@@ -8,7 +8,8 @@ use clap::FromArgMatches;
 use serde::{Deserialize, Deserializer};
 use toml::Spanned;
 
-use crate::domain::printed::{command, is_change};
+use crate::domain::catalog::is_change;
+use crate::domain::printed::command;
 use crate::domain::runbook::{Comparison, Condition, Runbook, Step, StepAccess};
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};

@@ -3,9 +3,6 @@
 use clap::Args;
 use serde_json::json;
 
-use super::ask::Questions;
-use super::book;
-use super::repair::{self, By, PAST_DEADLINE, RepairOptions, Repaired, Task, hold};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::changes::{self, OneStep};
 use crate::context::Context;
@@ -18,6 +15,9 @@ use crate::domain::saga::repair::{Key, ParticipantAnswer, RecordedRepair, Repair
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::flags::recorded;
+use crate::sagas::ask::Questions;
+use crate::sagas::book;
+use crate::sagas::repair::{self, By, PAST_DEADLINE, RepairOptions, Repaired, Task, hold};
 use crate::store::record::repairs::{self, Refusal};
 use crate::store::record::{approvals, findings};
 use crate::store::{Request, Settled};

@@ -1,15 +1,11 @@
 //! `whizbang saga ..`. The configuration defines where sagas are stored and what their states mean.
 
-pub mod ask;
-pub mod book;
 pub mod by_hand;
 pub mod compensate;
 pub mod complete;
 pub mod list;
 mod pages;
 pub mod probe;
-pub mod process;
-pub mod repair;
 pub mod report;
 pub mod show;
 pub mod sources;

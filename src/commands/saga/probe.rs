@@ -3,13 +3,13 @@
 use clap::Args;
 use serde_json::json;
 
-use super::ask::{Questions, Reply};
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::context::Context;
 use crate::domain::saga::call::{Answer, Probe as Question};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::status_of_shown;
+use crate::sagas::ask::{Questions, Reply};
 use crate::view::{Column, Kind, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]

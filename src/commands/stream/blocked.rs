@@ -1,6 +1,5 @@
 //! `whizbang stream blocked`: all blocked streams, longest waiting first; with an ID, why that stream does not move.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -99,14 +98,9 @@ impl Blocked {
             scan_limit: self.scan_limit.map(|limit| limit.min(context.store.limits().statement)),
             hidden_in: None,
         };
-        let list = BlockedStreams {
-            filter,
-            conditions: self.conditions,
-            judging,
-            cut: false.into(),
-            all: RefCell::default(),
-        };
-        listing::run(context, &list, &self.page).await
+        let mut list =
+            BlockedStreams { filter, conditions: self.conditions, judging, cut: false, all: BTreeMap::new() };
+        listing::run(context, &mut list, &self.page).await
     }
 }
 
@@ -116,9 +110,9 @@ struct BlockedStreams {
     /// The filter by verdict, with the rules that decide verdicts.
     judging: MessageFilter,
     /// Whether `--where` matched more than [`MOST_MATCHES`] messages.
-    cut: std::cell::Cell<bool>,
+    cut: bool,
     /// By service.
-    all: RefCell<BTreeMap<String, ServiceSurvey>>,
+    all: BTreeMap<String, ServiceSurvey>,
 }
 
 /// Totals for all streams of a service, shown or not.
@@ -173,7 +167,7 @@ impl listing::List for BlockedStreams {
     }
 
     async fn page(
-        &self,
+        &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<Place>>,
         limit: i64,
@@ -184,7 +178,7 @@ impl listing::List for BlockedStreams {
         let mut filter = self.filter.clone();
         if !self.conditions.is_empty() {
             let matches = streams::matching(tx, &self.conditions, None, MOST_MATCHES).await?;
-            self.cut.set(self.cut.get() || matches.more);
+            self.cut |= matches.more;
             filter.streams = Some(matches.messages.into_iter().map(|(_, stream)| stream).collect());
         }
         let after = after.map(|after| (&after.key, after.inclusive));
@@ -198,7 +192,7 @@ impl listing::List for BlockedStreams {
             standstill: around.standstill(),
             notes: checkup.notes.into_iter().chain(around.service_notes(&service)).collect(),
         };
-        self.all.borrow_mut().insert(service, known);
+        self.all.insert(service, known);
         let heads: Vec<&WorkRow> =
             found.lanes.iter().filter_map(|row| row.head.as_read()).map(|head| &head.row).collect();
         let judges = shown.needs(Lookup::Verdict) || self.judging.is_judged();
@@ -240,14 +234,14 @@ impl listing::List for BlockedStreams {
     }
 
     fn summary(&self) -> Summary {
-        let all = self.all.borrow();
+        let all = &self.all;
         let survey: Survey = all.values().map(|known| known.survey).sum();
         let gaps: Vec<&String> = all.values().flat_map(|known| &known.gaps).collect();
         survey_fields(&survey).chain([("not_searched".to_owned(), json!(gaps))]).collect()
     }
 
     fn notes(&self) -> Vec<String> {
-        let all = self.all.borrow();
+        let all = &self.all;
         let several = all.len() > 1;
         let filtered = !self.conditions.is_empty()
             || !self.filter.tables.is_empty()
@@ -259,7 +253,7 @@ impl listing::List for BlockedStreams {
             if several { format!("{service}: {sentence}") } else { sentence }
         };
         let gaps = all.values().flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());
-        let cut = self.cut.get().then(|| cut_note(MOST_MATCHES));
+        let cut = self.cut.then(|| cut_note(MOST_MATCHES));
         let any = all.values().any(|known| known.survey.lanes > 0);
         let why = any.then(|| format!("{} tells why, and what helps", command!("stream blocked STREAM_ID")));
         all.iter().map(sentence).chain(gaps).chain(cut).chain(why).collect()

@@ -54,7 +54,7 @@ pub async fn run(
     let judges = shown.needs(Lookup::Verdict) || judging.is_judged();
     let tables = &wanted.tables;
     let found =
-        context.store.read_each(async |tx| examine(tx, id, search, tables, (&judging, judges)).await).await?;
+        context.store.read_each(async |tx| examine(tx, id, search, tables, &judging, judges).await).await?;
     let mut rows = Vec::new();
     let mut summary = Summary::new();
     let mut dead_letters = 0;
@@ -139,7 +139,8 @@ async fn examine(
     id: Uuid,
     search: Search,
     tables: &[WorkTable],
-    (judging, judges): (&MessageFilter, bool),
+    judging: &MessageFilter,
+    judges: bool,
 ) -> Result<StreamDiagnosis> {
     let service = tx.capabilities().service.clone();
     let StreamFacts { resolved, circumstances, checkup, lanes, gaps } =
@@ -164,7 +165,7 @@ pub async fn advice(
 ) -> Result<Vec<String>> {
     let judging = MessageFilter { judge: judge_for(&[], settings)?, ..MessageFilter::default() };
     let search = Search { scan_limit: SCAN_LIMIT, asked: false };
-    let found = examine(tx, id, search, &[table], (&judging, true)).await?;
+    let found = examine(tx, id, search, &[table], &judging, true).await?;
     let in_the_way = |lane: &Diagnosed| matches!(lane.standing, Standing::Blocked | Standing::Stalled);
     let lanes =
         found.lanes.iter().map(|(lane, _)| lane).filter(|lane| in_the_way(lane) || is_about(lane, id));

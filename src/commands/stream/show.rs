@@ -1,6 +1,5 @@
 //! `whizbang stream show`: the messages of a stream in their order, with its dead letters.
 
-use std::cell::RefCell;
 use std::collections::BTreeSet;
 
 use clap::Args;
@@ -43,19 +42,19 @@ pub struct Show {
 
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let list = StreamRows {
+        let mut list = StreamRows {
             id: self.id,
             conditions: self.conditions,
-            notes: RefCell::default(),
-            known: std::cell::Cell::new(false),
-            blocking: std::cell::Cell::new(None),
+            notes: BTreeSet::new(),
+            known: false,
+            blocking: None,
         };
-        let status = listing::run(context, &list, &self.page).await?;
-        if let Some(id) = list.blocking.get() {
+        let status = listing::run(context, &mut list, &self.page).await?;
+        if let Some(id) = list.blocking {
             context.next_step("to see why messages wait and what helps", &command!("stream blocked {id}"));
         }
         match list.id {
-            Some(id) if !list.known.get() && list.conditions.is_empty() => {
+            Some(id) if !list.known && list.conditions.is_empty() => {
                 let instead = other_ids::instead(context, id).await?;
                 context.console.warn(&instead);
                 Ok(status_of_shown(status, false, true))
@@ -68,32 +67,32 @@ impl Show {
 struct StreamRows {
     id: Option<Uuid>,
     conditions: Vec<WhereClause>,
-    notes: RefCell<BTreeSet<String>>,
+    notes: BTreeSet<String>,
     /// Whether any service knows the id.
-    known: std::cell::Cell<bool>,
+    known: bool,
     /// The first stream shown that has a blocking message.
-    blocking: std::cell::Cell<Option<Uuid>>,
+    blocking: Option<Uuid>,
 }
 
 impl StreamRows {
     /// The streams to show and, if only some of their messages are wanted, those messages.
-    async fn selection(&self, tx: &mut ReadTx<'_>) -> Result<(Vec<Uuid>, Option<Vec<Uuid>>)> {
+    async fn selection(&mut self, tx: &mut ReadTx<'_>) -> Result<(Vec<Uuid>, Option<Vec<Uuid>>)> {
         let stream = match self.id {
             None => None,
             Some(id) => {
                 let resolved = streams::resolve(tx, id).await?;
-                self.known.set(self.known.get() || resolved.leads_somewhere());
+                self.known |= resolved.leads_somewhere();
                 match resolved.subject(id) {
                     Subject::Stream(stream) => {
                         if stream != id {
-                            self.notes.borrow_mut().insert(format!("{id} is in the stream {stream}"));
+                            self.notes.insert(format!("{id} is in the stream {stream}"));
                         }
                         Some(stream)
                     }
                     Subject::Message(_) => {
                         let blocked = command!("stream blocked {id}");
                         let note = format!("{id} is in no stream; {blocked} explains how it stands");
-                        self.notes.borrow_mut().insert(note);
+                        self.notes.insert(note);
                         return Ok((Vec::new(), None));
                     }
                 }
@@ -104,7 +103,7 @@ impl StreamRows {
         }
         let matches = streams::matching(tx, &self.conditions, stream, MOST_MATCHES).await?;
         if matches.more {
-            self.notes.borrow_mut().insert(cut_note(MOST_MATCHES));
+            self.notes.insert(cut_note(MOST_MATCHES));
         }
         let (messages, found): (Vec<Uuid>, BTreeSet<Uuid>) = matches.messages.into_iter().unzip();
         Ok((found.into_iter().collect(), stream.map(|_| messages)))
@@ -224,7 +223,7 @@ impl listing::List for StreamRows {
     }
 
     async fn page(
-        &self,
+        &mut self,
         tx: &mut ReadTx<'_>,
         after: Option<&After<EntryKey>>,
         limit: i64,
@@ -237,7 +236,7 @@ impl listing::List for StreamRows {
         let around = streams::circumstances(tx).await?;
         let after = after.map(|after| (&after.key, after.inclusive));
         let entries = streams::timeline(tx, &streams, messages.as_deref(), after, limit).await?;
-        self.known.set(self.known.get() || !entries.is_empty());
+        self.known |= !entries.is_empty();
         let explain = |entry: Entry| {
             let (state, next_at, blocks) = explained(&entry, &around);
             ExplainedEntry { entry, state, next_at, blocks }
@@ -265,9 +264,9 @@ impl listing::List for StreamRows {
         known
     }
 
-    fn note_shown(&self, row: &ExplainedEntry) {
-        if row.blocks && self.blocking.get().is_none() {
-            self.blocking.set(Some(row.entry.key.stream_id));
+    fn note_shown(&mut self, row: &ExplainedEntry) {
+        if row.blocks && self.blocking.is_none() {
+            self.blocking = Some(row.entry.key.stream_id);
         }
     }
 
@@ -279,7 +278,7 @@ impl listing::List for StreamRows {
     }
 
     fn notes(&self) -> Vec<String> {
-        self.notes.borrow().iter().cloned().collect()
+        self.notes.iter().cloned().collect()
     }
 }
 

@@ -10,7 +10,7 @@ use clap::Args;
 use super::panel::panel;
 use super::sample::{self, KIND, Sample, WORST};
 use super::view::{KeyAction, View};
-use crate::commands::check::CheckOptions;
+use crate::checks::CheckOptions;
 use crate::commands::depth;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use crate::commands::check::CheckOptions;
+use crate::checks::CheckOptions;
 use crate::commands::needs;
 use crate::commands::vitals::{DiagnosedLane, Vitals};
 use crate::domain::diagnosis::Cause;

@@ -45,7 +45,8 @@ pub struct Counts {
     pub ahead: Option<i64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Standing {
     /// Its head keeps rows behind it from being claimed.
     Blocked,
@@ -61,13 +62,7 @@ pub enum Standing {
 
 impl Standing {
     pub fn name(self) -> &'static str {
-        match self {
-            Self::Blocked => "blocked",
-            Self::Stalled => "stalled",
-            Self::Waiting => "waiting",
-            Self::Moving => "moving",
-            Self::Unknown => "unknown",
-        }
+        self.into()
     }
 }
 

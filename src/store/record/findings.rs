@@ -357,3 +357,9 @@ pub async fn resolve(
         .bind(items.iter().map(|(_, finding)| finding.digest.clone()).collect::<Vec<_>>());
     tx.ids("settle the findings", resolve).await
 }
+
+/// Drops the violations whose findings a person has resolved.
+pub fn unsettled(found: Vec<Violation>, recorded: &[RecordedFinding]) -> Vec<Violation> {
+    let settled = |key: &str| recorded.iter().any(|one| one.key == key && one.state == "resolved");
+    found.into_iter().filter(|one| !settled(&one.key)).collect()
+}

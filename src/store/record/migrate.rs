@@ -64,7 +64,8 @@ queries! {
         SELECT set_config('search_path', quote_ident(current_setting('whizbang.schema')) || ', pg_temp', true)"];
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum State {
     /// Applied, with the same text as this program has.
     Applied,
@@ -77,12 +78,7 @@ pub enum State {
 
 impl State {
     pub fn name(self) -> &'static str {
-        match self {
-            Self::Applied => "applied",
-            Self::Pending => "pending",
-            Self::Changed => "changed",
-            Self::Unknown => "unknown",
-        }
+        self.into()
     }
 }
 

@@ -248,7 +248,9 @@ async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase)
     let letter = |name: &str| DeadLetter::inbox().source(Uuid::now_v7()).message_type(name);
     let (event, unknown) =
         (db.insert(letter(MESSAGE_TYPE)).await, db.insert(letter("Shop.Ship, Shop")).await);
-    assert_eq!(done(&db, event, &[])["after"]["inferred"], json!(["is_event"]));
+    let replayed = done(&db, event, &[]);
+    assert_eq!(replayed["after"]["inferred"], json!(["is_event"]));
+    assert!(replayed["warnings"].to_string().contains("assuming that it is"), "{replayed}");
     refused(&db, unknown, &[], "kind-lost");
     let lost = done(&db, unknown, &["--allow-lossy"])["lost"].to_string();
     assert!(lost.contains("is_event"), "{lost}");

@@ -122,7 +122,7 @@ pub async fn plan(
             .map(|(known, name)| (name, known)),
     );
     let retention = service_settings::stuck_inbox_retention(tx).await?;
-    let sagas = super::sagas::of(tx, (sagas, options), letters()).await?;
+    let sagas = super::sagas::of(tx, sagas, options, letters()).await?;
     let by_service = tx.capabilities().recovery().follows_message
         && letters().any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
     let service_takes_inbox = by_service && !instances::live(tx).await?.is_empty();

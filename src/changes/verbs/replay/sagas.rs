@@ -31,7 +31,8 @@ pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&
 /// unless closed sagas are included; then it is reported as unknown.
 pub(super) async fn of(
     tx: &mut ReadTx<'_>,
-    (sagas, options): (&[Definition], &Options),
+    sagas: &[Definition],
+    options: &Options,
     letters: impl Iterator<Item = &DeadLetter>,
 ) -> Result<BTreeMap<Uuid, Vec<MessageSaga>>> {
     let letters = letters.filter(|letter| replay_table(letter) != Some(WorkTable::Perspective));

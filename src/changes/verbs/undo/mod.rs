@@ -62,7 +62,7 @@ struct UndoOptions {
 /// Rebuilds the verb from a recorded plan. Fails if this version does not know the action to undo.
 pub fn undoing(parameters: &Value) -> Result<Undoing> {
     let UndoOptions { operation, undoes, max_attempts } = recorded::options(parameters)?;
-    let action = Action::ALL.iter().copied().find(|action| action.name() == undoes);
+    let action = undoes.parse().ok();
     let options = action.and_then(|action| Options::new(operation, action));
     let options =
         options.ok_or_else(|| Error::schema("this program does not know what the plan is to take back"))?;

@@ -363,7 +363,7 @@ fn warn_of_fate(
         }
     }
     if !leased {
-        item.warnings.extend(retention::fate(&row, due, (retention, now), None));
+        item.warnings.extend(retention::fate(&row, due, retention, now, None));
     }
 }
 

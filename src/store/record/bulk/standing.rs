@@ -104,7 +104,7 @@ impl Operation {
 
     /// The action, if this version knows it.
     pub fn action(&self) -> Option<Action> {
-        Action::ALL.iter().copied().find(|action| action.name() == self.action)
+        self.action.parse().ok()
     }
 
     pub fn tally(&self) -> Tally {

@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::overview;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "backlog",
     measures: &[Measure::count("backlog", "10000", "100000")],
     prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),

@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::dead_letter_totals;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "dead-letters",
     measures: &[Measure::count("dead-letters", "0", "100")],
     prefetch: |tx, options| vec![dead_letter_totals::ask(tx, options.new_within, options.deaths_by_hour)],

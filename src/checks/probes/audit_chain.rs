@@ -12,7 +12,7 @@ use crate::store::record::audit::{self, Record};
 
 const TAIL: i32 = 200;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "audit-chain",
     measures: &[Measure::count("audit-chain", "", "0")],
     prefetch: |tx, _| audit::ask_about_end(tx, TAIL),

@@ -7,7 +7,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::overview;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "poison",
     measures: &[Measure::count("poison", "0", "100")],
     prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),

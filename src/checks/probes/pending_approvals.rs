@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::record::checks;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "pending-approvals",
     measures: &[Measure::count("pending-approvals", "0", ""), Measure::count("broken-glass", "0", "")],
     prefetch: |tx, _| vec![checks::ask_approvals(tx)],

@@ -6,7 +6,7 @@ use super::{Measure, Probe, Reading, ServiceCache, counted, of_sagas};
 use crate::error::Result;
 use crate::store::ReadTx;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "compensation-failed",
     measures: &[Measure::count("compensation-failed", "", "0")],
     prefetch: |_, _| Vec::new(),

@@ -9,7 +9,7 @@ use crate::store::ReadTx;
 use crate::store::service::overview;
 use crate::store::service::streams::{self, Blocked, BlockedLanes};
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "blocked-streams",
     // Every retry blocks its stream for some minutes, so a few blocked streams are normal.
     measures: &[

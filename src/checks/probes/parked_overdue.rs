@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::record::checks;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "parked-overdue",
     measures: &[Measure::count("parked-overdue", "0", "100")],
     prefetch: |tx, _| vec![checks::ask_parked_overdue(tx)],

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use crate::commands::invariant;
 use crate::context::Context;
 use crate::domain::diagnosis::Circumstances;
 use crate::domain::invariant::Invariant;
@@ -42,7 +41,7 @@ impl CheckOptions {
     /// The default options, with sagas and invariants from the settings.
     pub fn of(context: &Context<'_>, min_attempts: i32) -> Self {
         let sagas = context.settings.sagas.known("which sagas there are").map(|sagas| sagas.value.clone());
-        let invariants = Cached::from(invariant::all(context));
+        let invariants = Cached::from(context.invariants());
         let definitions = Cached::from(sagas);
         Self {
             min_attempts,
@@ -84,7 +83,7 @@ impl ServiceCache {
         }
     }
 
-    pub(super) async fn sagas(&mut self, tx: &mut ReadTx<'_>) -> Result<&SagaCounts> {
+    pub async fn sagas(&mut self, tx: &mut ReadTx<'_>) -> Result<&SagaCounts> {
         if let Cached::Empty = self.sagas {
             self.sagas = Cached::from(match self.options.definitions.get() {
                 Ok(definitions) => SagaCounts::count(tx, definitions).await,
@@ -142,7 +141,7 @@ impl ServiceCache {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct SagaCounts {
+pub struct SagaCounts {
     pub kinds: usize,
     /// The kind and id of each saga whose compensation failed.
     pub failed: BTreeSet<(String, String)>,

@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::record::checks;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "interrupted-operations",
     measures: &[Measure::count("interrupted-operations", "0", "")],
     prefetch: |tx, _| vec![checks::ask_interrupted(tx)],

@@ -26,16 +26,13 @@ pub struct Round {
 }
 
 /// Runs every check with its default thresholds on each service in scope.
-pub(in crate::commands) async fn run_all_checks(
-    store: &mut Store,
-    options: &CheckOptions,
-) -> Result<Vec<Round>> {
+pub async fn run_all_checks(store: &mut Store, options: &CheckOptions) -> Result<Vec<Round>> {
     let probes: Vec<&'static Probe> = PROBES.iter().collect();
     run_checks(store, options, &probes, &ThresholdOverrides::default()).await
 }
 
 /// Runs the given checks on each service in scope. A check that fails becomes an UNKNOWN finding, not an error.
-pub(super) async fn run_checks(
+pub async fn run_checks(
     store: &mut Store,
     options: &CheckOptions,
     probes: &[&'static Probe],

@@ -4,13 +4,12 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use crate::commands::invariant::check::unsettled;
 use crate::context::Context;
 use crate::domain::invariant::{Invariant, Query, RepairPolicy, Severity, Verdict, Violation, merged};
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::State;
 use crate::error::{ExitStatus, Result};
-use crate::store::record::findings::InvariantCheck;
+use crate::store::record::findings::{InvariantCheck, unsettled};
 use crate::store::record::repairs;
 
 /// Records violations of one of the saga's own invariants, and returns those that nobody has settled.
@@ -18,8 +17,10 @@ use crate::store::record::repairs;
 /// If this role may not record findings, it returns all of them.
 pub async fn keep(
     context: &mut Context<'_>,
-    (definition, service): (&Definition, &str),
-    (what, repair): (&str, RepairPolicy),
+    definition: &Definition,
+    service: &str,
+    what: &str,
+    repair: RepairPolicy,
     violations: Vec<Violation>,
 ) -> Result<Vec<Violation>> {
     let invariant = Invariant {
@@ -72,6 +73,7 @@ pub async fn failed_compensations(
             "for": failed.invariant, "undone": failed.undone, "remains": failed.remains, "why": failed.why,
         }),
     });
-    let what = ("compensation-failed", RepairPolicy::Human);
-    keep(context, (definition, service), what, violations.collect()).await.map(drop)
+    keep(context, definition, service, "compensation-failed", RepairPolicy::Human, violations.collect())
+        .await
+        .map(drop)
 }

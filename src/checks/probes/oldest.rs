@@ -8,7 +8,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::overview;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "oldest",
     measures: &[Measure::age("oldest", "300", "1800")],
     prefetch: |tx, options| overview::ask(tx, options.min_attempts).into(),

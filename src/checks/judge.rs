@@ -11,7 +11,7 @@ use crate::store::record::checks::Acknowledgement;
 
 /// The ranges from the command line, by label.
 #[derive(Clone, Debug, Default)]
-pub(super) struct ThresholdOverrides(BTreeMap<&'static str, Thresholds>);
+pub struct ThresholdOverrides(BTreeMap<&'static str, Thresholds>);
 
 impl ThresholdOverrides {
     /// Parses `-w` and `-c`: `LABEL=RANGE`, or a bare range if only one check runs.
@@ -85,7 +85,7 @@ pub struct Finding {
 
 impl Finding {
     /// Applies the thresholds to a reading. A check that failed is UNKNOWN.
-    pub(super) fn new(
+    pub fn new(
         service: &str,
         probe: &'static Probe,
         overrides: &ThresholdOverrides,
@@ -128,7 +128,7 @@ impl Finding {
     }
 
     /// The finding for a database of a fleet that did not answer.
-    pub(super) fn of_failure(profile: &str, error: &Error, state: State) -> Self {
+    pub fn of_failure(profile: &str, error: &Error, state: State) -> Self {
         Self {
             profile: Some(profile.to_owned()),
             service: String::new(),
@@ -145,7 +145,7 @@ impl Finding {
     }
 
     /// Judges the numbers again as lower bounds, because only a part of a table was counted.
-    pub(super) fn make_lower_bound(&mut self) {
+    pub fn make_lower_bound(&mut self) {
         self.partial = true;
         if self.state == State::Ok {
             self.need = None;
@@ -211,7 +211,7 @@ fn recorded(acknowledgement: &Acknowledgement) -> Option<Acknowledged> {
 }
 
 /// The named checks in their standard order without duplicates, or all checks if `names` is empty.
-pub(super) fn chosen(names: &[String]) -> Vec<&'static Probe> {
+pub fn chosen(names: &[String]) -> Vec<&'static Probe> {
     PROBES.iter().filter(|probe| names.is_empty() || names.iter().any(|name| name == probe.name)).collect()
 }
 

@@ -6,7 +6,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::streams;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "instances",
     measures: &[
         Measure::count("instances", "", "1:"),

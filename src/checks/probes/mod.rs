@@ -26,7 +26,7 @@ use crate::store::service::parts::Part;
 use crate::store::{ReadTx, Statement};
 
 /// Every check, in the order in which they are run and shown.
-pub(super) const PROBES: &[Probe] = &[
+pub const PROBES: &[Probe] = &[
     dead_letters::PROBE,
     oldest::PROBE,
     poison::PROBE,
@@ -49,7 +49,7 @@ pub(super) const PROBES: &[Probe] = &[
 ];
 
 /// The definition of one check.
-pub(super) struct Probe {
+pub struct Probe {
     pub name: &'static str,
     /// The numbers it measures, the main one first.
     pub measures: &'static [Measure],
@@ -70,10 +70,10 @@ impl Probe {
     }
 }
 
-pub(super) type ProbeFuture<'l> = Pin<Box<dyn Future<Output = Result<Reading>> + 'l>>;
+pub type ProbeFuture<'l> = Pin<Box<dyn Future<Output = Result<Reading>> + 'l>>;
 
 /// A number that a check measures.
-pub(super) struct Measure {
+pub struct Measure {
     /// The label in performance data.
     pub label: &'static str,
     pub unit: Unit,
@@ -94,7 +94,7 @@ impl Measure {
 }
 
 /// The result of a check, before thresholds are applied.
-pub(super) struct Reading {
+pub struct Reading {
     /// Empty if there is nothing to judge, which omits the check from the report.
     pub values: Vec<Value>,
     pub message: String,

@@ -8,7 +8,7 @@ use crate::store::ReadTx;
 use crate::store::record::findings::{self, LastCheck};
 use crate::store::service::invariants;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "invariants",
     // Stale results prove nothing. The limit is 25 hours so that a nightly job has time to finish.
     measures: &[

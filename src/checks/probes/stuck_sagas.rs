@@ -4,7 +4,7 @@ use super::{Measure, Probe, Reading, ServiceCache, counted, of_sagas};
 use crate::error::Result;
 use crate::store::ReadTx;
 
-pub(in crate::commands::check) const PROBE: Probe = Probe {
+pub(in crate::checks) const PROBE: Probe = Probe {
     name: "stuck-sagas",
     measures: &[Measure::count("stuck-sagas", "0", "100")],
     prefetch: |_, _| Vec::new(),
