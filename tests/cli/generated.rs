@@ -1,7 +1,7 @@
 //! Files that are made from the program itself: completions, docs/fields.md. Each must be what the program
 //! makes now; `WHIZBANG_BLESS=1 cargo test --test cli generated` writes them anew.
 
-mod promise;
+pub mod promise;
 
 use std::collections::BTreeMap;
 use std::fs;

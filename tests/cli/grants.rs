@@ -72,7 +72,7 @@ async fn told(db: &TestDatabase) -> (String, String) {
 /// A role with the grants that version 0.1.0 printed for the era.
 async fn granted_by_0_1_0(db: &TestDatabase) -> (String, String) {
     let (role, url) = told(db).await;
-    let file = format!("tests/fixtures/released/0.1.0/grants-{}.sql", db.era().letter());
+    let file = format!("tests/fixtures/released/130171d/grants-{}.sql", db.era().letter());
     let grants = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(file)).unwrap();
     psql(db, &grants.replace("\"oncall\"", &format!("\"{role}\""))).expect_status(0);
     (role, url)

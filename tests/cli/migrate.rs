@@ -12,6 +12,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
+use crate::support::release::Release;
 use crate::support::row::Row;
 
 on_every_era!(run_keeps_its_bookkeeping_away_from_the_service,);
@@ -225,7 +226,7 @@ async fn lost(db: &TestDatabase, table: &str) -> i64 {
 #[tokio::test]
 async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
     for by_plan in [false, true] {
-        let db = TestDatabase::released().await;
+        let db = TestDatabase::released(Release::FIRST).await;
         db.execute(
             "INSERT INTO orders.wh_receptor_processing (id, event_id, receptor_name, stream_id)
              SELECT event_id, event_id, 'kept', stream_id FROM orders.wh_event_store LIMIT 1",

@@ -1,7 +1,8 @@
-//! What version 0.1.0 offered and kept goes on working: a script that was written against it, and the record of what it did.
+//! Scripts written against a release keep working, and what a release recorded can still be used.
 //!
-//! The files in `tests/fixtures/released` are as that version left them, and never change. The fields of its reports are in
-//! `tests/fixtures/fields.json`, which `generated/promise.rs` looks after.
+//! The files in `tests/fixtures/released` are as each release left them, and never change.
 
+mod fields;
 mod record;
+mod recorded;
 mod surface;

@@ -14,6 +14,7 @@ use uuid::Uuid;
 use super::cluster::Cluster;
 use super::era::Era;
 use super::limit;
+use super::release::Release;
 use super::row::Row;
 use super::template;
 
@@ -50,12 +51,13 @@ impl TestDatabase {
         Self::create(cluster, maintenance, era, &template).await
     }
 
-    /// A database as version 0.1.0 left it: a service in the schema `orders`, and the record of changes to it.
-    pub async fn released() -> Self {
+    /// A database as a release left it: a service in the schema `orders`, and the record of changes to it.
+    pub async fn released(release: Release) -> Self {
         let cluster = Cluster::shared();
         let mut maintenance = connect(&cluster.url("postgres")).await;
-        let template = template::released(&cluster, &mut maintenance).await;
-        Self::create(cluster, maintenance, Era::C, &template).await
+        let template = template::released(&cluster, &mut maintenance, release).await;
+        let era = if release == Release::FIRST { Era::C } else { Era::EPlus };
+        Self::create(cluster, maintenance, era, &template).await
     }
 
     /// A database with nothing in it, for what creates schemas itself.

@@ -10,6 +10,7 @@ pub mod limit;
 pub mod pooler;
 pub mod proxy;
 pub mod redact;
+pub mod release;
 pub mod row;
 pub mod services;
 pub mod template;

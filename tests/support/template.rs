@@ -1,4 +1,4 @@
-//! Template databases, one for each era and one with what version 0.1.0 kept: built once under the lock, then only copied.
+//! Template databases, one for each era and one for each release. They are built once under the lock, then only copied.
 
 use std::fs::{self, File};
 use std::io::{Read, Write};
@@ -15,6 +15,7 @@ use whizbang::testing::whizbang_schema::{Shape, files_between};
 use super::cluster::Cluster;
 use super::database::SCHEMA;
 use super::era::Era;
+use super::release::Release;
 
 /// Builds the template of `era` if necessary, and returns its name.
 pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era) -> String {
@@ -26,9 +27,9 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
     .await
 }
 
-/// Name of the template that holds what version 0.1.0 kept, as that version left it.
-pub async fn released(cluster: &Cluster, maintenance: &mut PgConnection) -> String {
-    built(cluster, maintenance, "released", async |url| restore(cluster, url)).await
+/// Builds the template that holds the database of a release if necessary, and returns its name.
+pub async fn released(cluster: &Cluster, maintenance: &mut PgConnection, release: Release) -> String {
+    built(cluster, maintenance, release.commit(), async |url| restore(cluster, url, release)).await
 }
 
 async fn built(
@@ -75,8 +76,8 @@ pub fn upgrade(from: Shape, to: Shape) -> String {
     files_between(Some(from), to).map(|(_, text)| text).collect()
 }
 
-fn restore(cluster: &Cluster, url: &str) {
-    let dump = folder("tests/fixtures/released/0.1.0/record.sql.gz");
+fn restore(cluster: &Cluster, url: &str, release: Release) {
+    let dump = release.path("record.sql.gz");
     let mut script = String::new();
     GzDecoder::new(File::open(dump).unwrap()).read_to_string(&mut script).unwrap();
     // Older releases of psql do not know the first two commands, which only guard against what a dump may smuggle in. How
@@ -92,7 +93,7 @@ fn restore(cluster: &Cluster, url: &str) {
         .spawn()
         .unwrap();
     psql.stdin.take().unwrap().write_all(script.as_bytes()).unwrap();
-    assert!(psql.wait().unwrap().success(), "the record of version 0.1.0 cannot be restored");
+    assert!(psql.wait().unwrap().success(), "the record of {release:?} cannot be restored");
 }
 
 /// All files that a template of an era depends on.

@@ -25,7 +25,7 @@ fn fields_of(kind: &Outline) -> BTreeSet<String> {
 }
 
 /// The current fields, with one version per kind.
-fn now() -> Record {
+pub fn now() -> Record {
     kinds()
         .into_iter()
         .map(|kind| (kind.name.to_owned(), BTreeMap::from([(kind.version, fields_of(&kind))])))
@@ -33,7 +33,7 @@ fn now() -> Record {
 }
 
 /// Lists the ways in which `now` is incompatible with `record`.
-fn broken(record: &Record, now: &Record) -> Vec<String> {
+pub fn broken(record: &Record, now: &Record) -> Vec<String> {
     let mut broken = Vec::new();
     for (kind, versions) in record {
         let Some((version, fields)) = now.get(kind).and_then(BTreeMap::last_key_value) else {

@@ -1,4 +1,4 @@
-//! Command lines from version 0.1.0 still work, by alias if necessary, and exit codes keep their meaning.
+//! Command lines from each release still work, by alias if necessary, and exit codes keep their meaning.
 
 use std::collections::BTreeMap;
 
@@ -6,6 +6,8 @@ use clap::{Arg, Command, CommandFactory};
 use serde::Deserialize;
 use whizbang::error::ExitStatus;
 use whizbang::testing::Cli;
+
+use crate::support::release::Release;
 
 /// What a command offered, as its help said.
 #[derive(Deserialize)]
@@ -17,8 +19,8 @@ struct CommandSurface {
 }
 
 /// The commands by their words after `whizbang`; the program itself by its name.
-fn offered() -> BTreeMap<String, CommandSurface> {
-    serde_json::from_str(include_str!("../../fixtures/released/0.1.0/surface.json")).unwrap()
+fn offered(release: Release) -> BTreeMap<String, CommandSurface> {
+    serde_json::from_str(&release.read("surface.json")).unwrap()
 }
 
 fn takes_flag(argument: &Arg, flag: &str) -> bool {
@@ -26,10 +28,10 @@ fn takes_flag(argument: &Arg, flag: &str) -> bool {
     argument.get_long() == Some(name) || argument.get_all_aliases().unwrap_or_default().contains(&name)
 }
 
-/// Lists what version 0.1.0 accepted and `program` does not.
-fn broken(program: Command) -> Vec<String> {
+/// Lists what a release accepted and `program` does not.
+fn broken(release: Release, program: Command) -> Vec<String> {
     let mut broken = Vec::new();
-    for (path, offered) in offered() {
+    for (path, offered) in offered(release) {
         let words = path.split(' ').filter(|word| *word != "whizbang");
         let Some(command) = words.into_iter().try_fold(&program, |above, word| above.find_subcommand(word))
         else {
@@ -51,8 +53,10 @@ fn broken(program: Command) -> Vec<String> {
 
 #[test]
 fn every_command_flag_and_value_is_still_taken() {
-    assert_eq!(offered().len(), 93);
-    assert_eq!(broken(Cli::whole()), Vec::<String>::new());
+    assert_eq!(Release::ALL.map(|release| offered(release).len()), [93, 104]);
+    for release in Release::ALL {
+        assert_eq!(broken(release, Cli::whole()), Vec::<String>::new(), "{release:?}");
+    }
 }
 
 #[test]
@@ -60,7 +64,7 @@ fn what_is_renamed_is_noticed_unless_the_old_name_stays_as_an_alias() {
     let renamed = |command: fn(Command) -> Command, flag: fn(Arg) -> Arg| {
         let list = move |list: Command| list.mut_arg("limit", flag);
         let program = Cli::whole().mut_subcommand("dlq", |dlq| dlq.mut_subcommand("list", list));
-        broken(program.mut_subcommand("backlog", command))
+        broken(Release::FIRST, program.mut_subcommand("backlog", command))
     };
     assert_eq!(
         renamed(|command| command.name("later"), |flag| flag.long("at-most")),
@@ -74,7 +78,7 @@ fn what_is_renamed_is_noticed_unless_the_old_name_stays_as_an_alias() {
 /// Whole command lines cover what lists of names cannot: short flags, value formats, repetition and optional arguments.
 #[test]
 fn command_lines_are_still_understood() {
-    let lines = include_str!("../../fixtures/released/0.1.0/command-lines.txt");
+    let lines = Release::FIRST.read("command-lines.txt");
     let mut program = Cli::command();
     let mut refused = Vec::new();
     for line in lines.lines() {

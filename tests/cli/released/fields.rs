@@ -1,0 +1,27 @@
+//! Every JSON field of a release still exists, unless its report has a new version.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::Deserialize;
+
+use crate::generated::promise::{broken, now};
+use crate::support::release::Release;
+
+#[derive(Deserialize)]
+struct Report {
+    version: u32,
+    fields: BTreeSet<String>,
+}
+
+#[test]
+fn every_field_still_exists() {
+    for release in Release::ALL {
+        let reports: BTreeMap<String, Report> = serde_json::from_str(&release.read("fields.json")).unwrap();
+        assert!(reports.len() > 20, "{release:?}");
+        let released = reports
+            .into_iter()
+            .map(|(kind, report)| (kind, BTreeMap::from([(report.version, report.fields)])))
+            .collect();
+        assert_eq!(broken(&released, &now()), Vec::<String>::new(), "{release:?}");
+    }
+}

@@ -1,0 +1,26 @@
+//! The released versions. Their files in `tests/fixtures/released` never change.
+
+use std::path::{Path, PathBuf};
+
+/// A release, named after its commit because the first two both call themselves 0.1.0.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Release(&'static str);
+
+impl Release {
+    pub const FIRST: Self = Self("130171d");
+    pub const SECOND: Self = Self("1f0b279");
+    pub const ALL: [Self; 2] = [Self::FIRST, Self::SECOND];
+
+    pub fn commit(self) -> &'static str {
+        self.0
+    }
+
+    pub fn path(self, file: &str) -> PathBuf {
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/released").join(self.0).join(file)
+    }
+
+    pub fn read(self, file: &str) -> String {
+        let path = self.path(file);
+        std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+    }
+}
