@@ -124,7 +124,7 @@ async fn a_small_change_needs_no_approval() {
 async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
     let guarded = GuardedDatabase::of(db, 3).await;
     let policy = ["policy", "set", "replay", "--over", "2", "--reason", "r", "--yes"];
-    Whizbang::new(&guarded.db).args(policy).run().expect_status(0);
+    Whizbang::new(&guarded.db).by_owner().args(policy).run().expect_status(0);
     for by_id in [false, true] {
         let mut ids = Vec::new();
         for _ in 0..if by_id { 3 } else { 0 } {
@@ -460,7 +460,12 @@ async fn the_policy_is_set_by_its_owner_alone() {
     }
     let set = |args: &[&str]| {
         let fixed = ["--yes", "--reason", "agreed"];
-        Whizbang::new(&guarded.db).args(["policy", "set"]).args(args.iter().copied()).args(fixed).run()
+        Whizbang::new(&guarded.db)
+            .by_owner()
+            .args(["policy", "set"])
+            .args(args.iter().copied())
+            .args(fixed)
+            .run()
     };
     set(&["hold", "--never", "--dry-run"]).expect_status(0);
     assert_eq!(rules(), defaults);

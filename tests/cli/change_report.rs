@@ -66,7 +66,7 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
     let refused = change(&db, &["park", &dead, "--yes"]).run_into(Path::new("/dev/full")).expect_status(74);
     assert!(refused.stderr.contains("error: nothing was changed, but the report"), "{}", refused.stderr);
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    let migrated = change(&db, &["migrate", "run", "--yes"]).run_into(Path::new("/dev/full"));
+    let migrated = change(&db, &["migrate", "run", "--yes"]).by_owner().run_into(Path::new("/dev/full"));
     let stderr = migrated.expect_status(74).stderr;
     let all = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/migrations/operator")).unwrap().count();
     assert!(stderr.contains("the change was made") && stderr.contains(&format!("{all} done")), "{stderr}");

@@ -71,8 +71,10 @@ async fn completion_is_silent_when_the_database_does_not_answer() {
         program(),
         program().config("profile = 7"),
         // It would find everything, but might ask for a password first.
-        program()
-            .config(&format!("default_profile = 'a'\n[profile.a]\nurl_command = \"echo '{}'\"", db.url())),
+        program().config(&format!(
+            "default_profile = 'a'\n[profile.a]\nurl_command = \"echo '{}'\"",
+            db.operator_url()
+        )),
         program().env("WHIZBANG_DATABASE_URL", stalled.url()),
         program().env("WHIZBANG_DATABASE_URL", gone.url()),
         Whizbang::new(&db).env("WHIZBANG_SCHEMA", "nowhere"),

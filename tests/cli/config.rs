@@ -76,7 +76,7 @@ async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
         output.stderr.contains("warning: ")
             && output.stderr.contains("line 5: unknown key `profile.live.shema`")
     );
-    run(unnamed(), &["overview", "--database-url", &db.url()]).expect_status(0);
+    run(unnamed(), &["overview", "--database-url", &db.operator_url()]).expect_status(0);
     run(named(), &["config", "show"]).expect_status(0);
     // The file is needed because it lists the keys to redact.
     let output = run(named(), &["message", "show", &id, "--payload"]).expect_status(78);
@@ -84,7 +84,7 @@ async fn a_typo_in_the_file_stops_only_commands_that_need_it() {
     run(named(), &["message", "show", &id, "--raw"]).expect_status(0);
 
     for args in [&["overview", "--profile", "live"][..], &["overview"]] {
-        let output = run(unnamed().env("DATABASE_URL", db.url()), args).expect_status(78);
+        let output = run(unnamed().env("DATABASE_URL", db.operator_url()), args).expect_status(78);
         assert!(output.stderr.contains("error: ~/config/whizbang/config.toml, line 5"), "{}", output.stderr);
     }
     run(named(), &["config", "check"]).expect_status(78);

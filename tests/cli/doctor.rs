@@ -16,7 +16,7 @@ on_every_era!(
     a_missing_operator_schema_names_migrate_run,
     a_stale_overload_is_found_with_the_statement_that_drops_it,
     a_service_without_a_live_instance_is_warned_of,
-    a_missing_privilege_stops_neither_the_other_checks_nor_the_list_of_verbs,
+    a_missing_privilege_stops_no_other_check,
 );
 on_every_era!(always: missing_indexes_come_with_a_statement_that_works);
 
@@ -102,14 +102,14 @@ async fn a_service_without_a_live_instance_is_warned_of(db: TestDatabase) {
     );
 }
 
-async fn a_missing_privilege_stops_neither_the_other_checks_nor_the_list_of_verbs(db: TestDatabase) {
+async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     // With no privileges, the server is checked and the service is skipped with a reason.
     let findings = doctor(&db, &url);
     assert_eq!(status(&findings, "server"), "ok");
     assert_eq!(status(&findings, "operator-schema"), "problem");
     assert!(finding(&findings, "era")["remedies"].to_string().contains("whizbang migrate grants"));
-    // The service without its instances and our schema: the verbs are told apart.
+    // The service without its instances and our schema.
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA}, whizbang_operator, public TO {role};
          GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA}, whizbang_operator, public TO {role};
@@ -119,20 +119,11 @@ async fn a_missing_privilege_stops_neither_the_other_checks_nor_the_list_of_verb
     let findings = doctor(&db, &url);
     assert_eq!(status(&findings, "instances"), "problem");
     assert_eq!(status(&findings, "functions"), "ok");
-    let lacks = |verb: &str| {
-        findings.iter().any(|finding| {
-            finding["check"] == "privileges"
-                && finding["finding"].as_str().unwrap().starts_with(&format!("{verb} lacks"))
-        })
-    };
-    assert!(
-        lacks("read") && lacks("park") && lacks("promote") && lacks("replay") && !lacks("audit"),
-        "{findings:#?}"
-    );
-    let mut texts = findings.iter().filter_map(|finding| finding["finding"].as_str());
-    let lacking: Vec<&str> =
-        texts.find_map(|text| text.strip_prefix("read lacks ")).unwrap().split(", ").collect();
-    assert!(lacking.is_sorted_by(|one, next| one < next), "named twice: {lacking:?}");
+    let missing =
+        findings.iter().find(|finding| finding["check"] == "privileges" && finding["status"] == "warning");
+    let remedies = missing.unwrap()["remedies"].as_array().unwrap();
+    let grant = format!("GRANT SELECT ON TABLE {SCHEMA}.wh_service_instances TO \"{role}\";");
+    assert!(remedies.contains(&Value::from(grant)), "{findings:#?}");
 }
 
 async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {

@@ -347,7 +347,7 @@ async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
 #[tokio::test]
 async fn a_second_run_of_the_same_check_ends_at_once() {
     let db = captures().await;
-    a_second_run_ends_at_once(&db, &db.url()).await;
+    a_second_run_ends_at_once(&db, &db.operator_url()).await;
 }
 
 #[tokio::test]

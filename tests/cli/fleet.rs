@@ -30,9 +30,9 @@ impl Shop {
             "[profile.orders]\nurl = '{}'\n[profile.payments]\nurl = '{}'\n[profile.gone]\nurl = '{}'\n\
              [fleet.shop]\nprofiles = ['orders', 'payments']\n[fleet.broken]\nprofiles = ['gone', 'orders', 'payments']\n\
              [fleet.dark]\nprofiles = ['gone']\n",
-            orders.url(),
-            payments.url(),
-            orders.url().replace(orders.name(), "no_such_database"),
+            orders.operator_url(),
+            payments.operator_url(),
+            orders.operator_url().replace(orders.name(), "no_such_database"),
         );
         Self { orders, payments, config }
     }
@@ -194,7 +194,7 @@ async fn a_server_that_hangs_holds_back_no_other() {
     let letter = shop.payments.insert(DeadLetter::outbox()).await;
     let proxy = Proxy::new(&shop.orders);
     proxy.freeze_after(1);
-    shop.config = shop.config.replace(&shop.orders.url(), proxy.url());
+    shop.config = shop.config.replace(&shop.orders.operator_url(), proxy.url());
     let output =
         shop.run("dlq list --fleet shop -o ids --connect-timeout 4s --statement-timeout 4s").expect_status(3);
     assert_eq!(output.stdout, format!("{letter}\n"));
@@ -284,7 +284,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
 async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
     let mut shop = Shop::new().await;
     add_billing_service(&shop.orders).await;
-    let (shared, other) = (shop.orders.url(), shop.payments.url());
+    let (shared, other) = (shop.orders.operator_url(), shop.payments.operator_url());
     shop.config = format!(
         "[profile.orders]\nurl = '{shared}'\nschema = 'orders_svc'\n[profile.billing]\nurl = '{shared}'\nschema = '{BILLING}'\n\
          [profile.payments]\nurl = '{other}'\n[fleet.shop]\nprofiles = ['billing', 'orders', 'payments']\n"

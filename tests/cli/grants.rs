@@ -1,6 +1,5 @@
 //! `migrate grants`: what it prints is what each command needs, for a reader and for an operator.
 
-use std::path::Path;
 use uuid::Uuid;
 use whizbang::testing::whizbang_schema::Shape;
 
@@ -10,14 +9,15 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
+use crate::support::release::Release;
 use crate::support::row::Row;
 use crate::support::template;
 use crate::{on_era_e, on_eras, on_every_era, on_every_era_and_e};
 
 on_every_era!(
+    an_operator_can_do_everything_to_work_rows,
     a_reader_can_change_nothing,
     a_reader_can_see_what_a_filter_would_change,
-    an_operator_can_do_everything_to_work_rows,
     an_operator_can_do_everything_to_dead_letters,
 );
 on_eras!([era_b B, era_c C, era_d D] a_role_with_the_grants_of_0_1_0_acts_as_before);
@@ -25,7 +25,7 @@ on_every_era_and_e!(a_reader_needs_the_grants_of_a_reader);
 on_era_e!(an_operator_replays_through_the_services_functions);
 
 /// Every command that only reads and needs rights to do so; ID is a message with a stream of the same id.
-const READS: &[&[&str]] = &[
+pub const READS: &[&[&str]] = &[
     &["audit", "list"],
     &["audit", "verify"],
     &["audit", "export"],
@@ -54,33 +54,22 @@ const READS: &[&[&str]] = &[
 /// Creates a role with only the printed grants, in a database where every function needs a grant. Returns its name and
 /// login URL.
 async fn granted(db: &TestDatabase, more: &[&str]) -> (String, String) {
-    let (role, url) = told(db).await;
+    let (role, url) = db.create_role().await;
     grant(db, &role, more);
     (role, url)
 }
 
-/// Creates a role without privileges, in a database that grants none by default.
-async fn told(db: &TestDatabase) -> (String, String) {
-    db.execute(&format!(
-        "REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} FROM PUBLIC;
-         REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA whizbang_operator FROM PUBLIC"
-    ))
-    .await;
-    db.create_role().await
-}
-
 /// A role with the grants that version 0.1.0 printed for the era.
 async fn granted_by_0_1_0(db: &TestDatabase) -> (String, String) {
-    let (role, url) = told(db).await;
-    let file = format!("tests/fixtures/released/130171d/grants-{}.sql", db.era().letter());
-    let grants = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(file)).unwrap();
+    let (role, url) = db.create_role().await;
+    let grants = Release::FIRST.read(&format!("grants-{}.sql", db.era().letter()));
     psql(db, &grants.replace("\"oncall\"", &format!("\"{role}\""))).expect_status(0);
     (role, url)
 }
 
 fn grant(db: &TestDatabase, role: &str, more: &[&str]) {
     let grants = migrate(db, &[&["grants", "--role", role], more].concat()).expect_status(0);
-    psql(db, &grants.stdout).expect_status(0);
+    db.psql(&grants.stdout).expect_status(0);
 }
 
 fn at(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
@@ -282,9 +271,7 @@ async fn an_operator_can_repair_sagas() {
     let (db, to_undo) = paid("PAID").await;
     let (to_complete, to_sweep) = (captured(&db, 2, "WAITING").await, captured(&db, 3, "PAID").await);
     db.insert(Row::outbox().stream(to_undo.parse().unwrap())).await;
-    let (role, url) = granted(&db, &[]).await;
-    db.execute(&format!("GRANT SELECT, INSERT, UPDATE, DELETE ON checkouts, captures, refunds TO {role}"))
-        .await;
+    let url = db.operator_url();
     let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
     let act = |url: &str, args: &[&str]| {
         let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", url).config(&config);

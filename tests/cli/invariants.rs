@@ -478,7 +478,7 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
          [[invariant]]\nname = 'here'\nquery = 'SELECT 1 AS key WHERE false'\nprofiles = ['here']\n
          [[invariant]]\nname = 'there'\nquery = 'SELECT 1 AS key'\nprofiles = ['there']\n
          [[invariant]]\nname = 'everywhere'\nquery = 'SELECT 1 AS key WHERE false'",
-        url = db.url()
+        url = db.operator_url()
     );
     let names = |args: &[&str]| {
         let program = Whizbang::new(&db).config(&config);

@@ -20,7 +20,7 @@ fn at(environment: &str, url: &str, db: &TestDatabase, args: &[&str]) -> Whizban
 }
 
 fn production(db: &TestDatabase, args: &[&str]) -> Whizbang {
-    at("production", &db.url(), db, args)
+    at("production", &db.operator_url(), db, args)
 }
 
 /// The recorded looks, newest first; `more` narrows them.
@@ -112,13 +112,18 @@ async fn the_policy_says_where_looks_are_recorded() {
     let db = TestDatabase::new(Era::C).await;
     let (message, _) = dead_letter(&db).await;
     let look = |environment: &str| {
-        let shown = at(environment, &db.url(), &db, &["message", "show", &message, "--payload"]).run();
+        let shown =
+            at(environment, &db.operator_url(), &db, &["message", "show", &message, "--payload"]).run();
         assert!(!shown.expect_status(0).stderr.contains("warning"));
         looks(&db, &[]).len()
     };
     let set = |args: &[&str]| {
         let fixed = ["--reason", "agreed", "--yes"];
-        let set = Whizbang::new(&db).args(["policy", "set", "look"]).args(args.iter().copied()).args(fixed);
+        let set = Whizbang::new(&db)
+            .by_owner()
+            .args(["policy", "set", "look"])
+            .args(args.iter().copied())
+            .args(fixed);
         set.run().expect_status(0)
     };
     assert_eq!((look("staging"), look("prod")), (0, 1));
@@ -151,23 +156,23 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
     assert!(!look("production", &reader).stderr.contains("warning"));
     assert_eq!(looks(&db, &[])[0]["database_role"], role);
 
-    let read_only = format!("{}&options=-c%20default_transaction_read_only%3Don", db.url());
+    let read_only = format!("{}&options=-c%20default_transaction_read_only%3Don", db.operator_url());
     warns(&read_only, "read-only transaction");
     let mut busy = db.connect().await;
     sqlx::raw_sql("BEGIN; SELECT FROM whizbang_operator.audit_head FOR UPDATE")
         .execute(&mut busy)
         .await
         .unwrap();
-    warns(&db.url(), "lock");
+    warns(&db.operator_url(), "lock");
     sqlx::raw_sql("ROLLBACK").execute(&mut busy).await.unwrap();
     db.execute(&format!("REVOKE ALL ON SCHEMA whizbang_operator FROM {role}")).await;
     warns(&reader, "whizbang migrate grants");
     db.execute("DROP FUNCTION whizbang_operator.record_look").await;
-    warns(&db.url(), "older version of this program");
+    warns(&db.operator_url(), "older version of this program");
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    warns(&db.url(), "whizbang migrate run");
+    warns(&db.operator_url(), "whizbang migrate run");
     assert!(
-        !look("staging", &db.url()).stderr.contains("warning"),
+        !look("staging", &db.operator_url()).stderr.contains("warning"),
         "the policy begins with production alone"
     );
 }

@@ -60,6 +60,7 @@ mod replay;
 mod report;
 mod reports;
 mod rerun;
+mod roles;
 mod round_trips;
 mod runbook;
 mod saga;

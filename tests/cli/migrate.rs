@@ -42,7 +42,7 @@ pub fn migrate(db: &TestDatabase, args: &[&str]) -> Output {
 
 fn run(db: &TestDatabase, args: &[&str]) -> Output {
     let fixed = ["migrate", "run", "--yes", "--reason", "set up", "-o", "json"];
-    Whizbang::new(db).args(fixed).args(args.iter().copied()).run()
+    Whizbang::new(db).by_owner().args(fixed).args(args.iter().copied()).run()
 }
 
 pub fn psql(db: &TestDatabase, script: &str) -> Output {
@@ -110,8 +110,17 @@ async fn run_is_idempotent() {
 #[tokio::test]
 async fn runs_at_the_same_time_apply_each_migration_once() {
     let db = TestDatabase::empty().await;
-    let program =
-        || Whizbang::new(&db).args(["migrate", "run", "--yes", "--reason", "both", "--lock-timeout", "30s"]);
+    let program = || {
+        Whizbang::new(&db).by_owner().args([
+            "migrate",
+            "run",
+            "--yes",
+            "--reason",
+            "both",
+            "--lock-timeout",
+            "30s",
+        ])
+    };
     let programs = [program(), program(), program(), program()];
     let running: Vec<_> = programs.iter().map(Whizbang::spawn).collect();
     for process in running {
@@ -352,17 +361,17 @@ async fn a_dry_run_asks_for_approval_only_where_the_real_run_could_be_made() {
     };
     let db = TestDatabase::empty().await;
     let asks = |told: &str| told.contains("--yes");
-    let told = preview(Whizbang::new(&db), &[]);
+    let told = preview(Whizbang::new(&db).by_owner(), &[]);
     assert!(asks(&told), "{told}");
-    let told = preview(Whizbang::new(&db), &["--expect", "70"]);
+    let told = preview(Whizbang::new(&db).by_owner(), &["--expect", "70"]);
     assert!(!asks(&told) && told.contains("would be refused"), "{told}");
     let pooler = Pooler::new(&db);
     let told = preview(Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", pooler.url()), &[]);
     assert!(!asks(&told) && told.contains("pooler"), "{told}");
     let db = TestDatabase::new(Era::C).await;
-    let told = preview(Whizbang::new(&db), &["--stand-alone", "--schema", "another"]);
+    let told = preview(Whizbang::new(&db).by_owner(), &["--stand-alone", "--schema", "another"]);
     assert!(!asks(&told) && told.contains("would change nothing"), "{told}");
-    let told = preview(Whizbang::new(&db), &[]);
+    let told = preview(Whizbang::new(&db).by_owner(), &[]);
     assert!(!asks(&told) && told.contains("up to date"), "{told}");
 }
 
@@ -370,7 +379,7 @@ async fn a_dry_run_asks_for_approval_only_where_the_real_run_could_be_made() {
 async fn a_run_whose_commit_is_lost_asks_the_server_what_became_of_it() {
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
-    let proxy = Proxy::new(&db);
+    let proxy = Proxy::to(&db.tcp_url());
     proxy.lose_the_answer_to_commit();
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url());
     let output = program.args(["migrate", "run", "--yes", "--reason", "set up"]).run().expect_status(8);

@@ -33,15 +33,13 @@ fn found(db: &TestDatabase) -> (String, String) {
 async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
     db.execute("ALTER TABLE wh_outbox ADD COLUMN tier int NOT NULL DEFAULT 7").await;
     let list = run(&db, &["poison", "list"]).expect_status(0);
-    assert_eq!(
-        list.stderr.matches("does not know column orders_svc.wh_outbox.tier").count(),
-        1,
-        "{}",
-        list.stderr
-    );
+    assert_eq!(list.stderr.matches("objects that this version doesn't know").count(), 1, "{}", list.stderr);
     let (status, finding) = found(&db);
     assert_eq!(status, "warning");
-    assert!(finding.contains("still do what it expects"), "{finding}");
+    assert!(
+        finding.contains("column orders_svc.wh_outbox.tier") && finding.contains("still work as expected"),
+        "{finding}"
+    );
     let before = db.checksum_wh_tables().await;
     found(&db);
     assert_eq!(db.checksum_wh_tables().await, before, "nothing stays of a trial");

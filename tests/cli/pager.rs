@@ -23,7 +23,7 @@ async fn a_paused_pager_holds_neither_snapshot_nor_lock(db: TestDatabase) {
     .await;
     let mut list = Command::new(env!("CARGO_BIN_EXE_whizbang"))
         .args(["dlq", "list", "--limit", "2000", "-o", "ndjson"])
-        .env("WHIZBANG_DATABASE_URL", db.url())
+        .env("WHIZBANG_DATABASE_URL", db.operator_url())
         .stdout(Stdio::piped())
         .spawn()
         .unwrap();
@@ -62,7 +62,7 @@ async fn a_closed_pipe_does_not_fail_a_list() {
     .await;
     let mut list = Command::new(env!("CARGO_BIN_EXE_whizbang"))
         .args(["poison", "list", "--limit", "900", "-o", "json"])
-        .env("WHIZBANG_DATABASE_URL", db.url())
+        .env("WHIZBANG_DATABASE_URL", db.operator_url())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()

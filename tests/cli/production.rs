@@ -14,8 +14,10 @@ async fn database_with_a_row() -> (TestDatabase, String) {
 }
 
 fn production(db: &TestDatabase) -> Whizbang {
-    let config =
-        format!("[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n", db.url());
+    let config = format!(
+        "[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n",
+        db.operator_url()
+    );
     Whizbang::new(db).without_env("WHIZBANG_DATABASE_URL").config(&config).args(["--profile", "live"])
 }
 
@@ -58,7 +60,7 @@ async fn the_name_of_the_database_has_to_be_typed() {
 #[tokio::test]
 async fn a_password_is_never_shown() {
     let (db, id) = database_with_a_row().await;
-    let url = format!("{}&password=hunter2", db.url());
+    let url = format!("{}&password=hunter2", db.operator_url());
     let config = format!("[profile.live]\nurl = '{url}'\nenvironment = 'production'\n");
     let program = Whizbang::new(&db).without_env("WHIZBANG_DATABASE_URL").config(&config);
     let output = program
@@ -77,7 +79,7 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
     let config = |environment: &str| {
         format!(
             "default_profile = 'live'\n[profile.live]\nurl = '{}'\nenvironment = '{environment}'\n",
-            db.url()
+            db.operator_url()
         )
     };
     let park = |program: Whizbang| program.args(["park", &id, "--reason", "r", "--yes"]).run();
@@ -87,7 +89,7 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
     for program in [
         Whizbang::new(&db).config(&config("staging")),
         Whizbang::new(&db).config(&config("production")).args(["--profile", "live"]),
-        Whizbang::new(&db).config(&config("production")).args(["--database-url", &db.url()]),
+        Whizbang::new(&db).config(&config("production")).args(["--database-url", &db.operator_url()]),
     ] {
         let silent = park(program).stderr;
         assert!(!silent.contains("aside"), "{silent}");

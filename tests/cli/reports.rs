@@ -264,7 +264,9 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             });
         }
         for mode in modes {
-            let output = Whizbang::new(&db)
+            let program = Whizbang::new(&db);
+            let needs_owner = ["migrate run", "policy set"].contains(command);
+            let output = if needs_owner { program.by_owner() } else { program }
                 .config(&saga::repair::by_sql())
                 .args(command.split(' '))
                 .args(arguments.iter().copied())

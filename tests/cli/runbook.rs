@@ -367,7 +367,7 @@ async fn no_password_appears_in_step_arguments() {
     let file = book.folder.path().join("nightly.toml");
     let ran = Whizbang::without_database()
         .args(["runbook".into(), file.into_os_string()])
-        .args(["--database-url", &db.url(), "-o", "json", "--wide"])
+        .args(["--database-url", &db.operator_url(), "-o", "json", "--wide"])
         .run();
     let report = ran.expect_status(0).json();
     assert!(!report["data"][0]["command"].as_str().unwrap().contains("postgres"), "{report}");

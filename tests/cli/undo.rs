@@ -21,12 +21,9 @@ on_every_era_and_e!(
     a_warning_about_a_row_does_not_prevent_its_undo,
     the_last_change_of_the_same_actor_is_taken_back,
     undo_stops_at_a_change_that_cannot_be_undone,
-);
-on_every_era_and_e!(
-    always:
     an_undone_change_of_work_rows_leaves_every_table_as_it_was,
-    an_undone_sweep_leaves_every_table_as_it_was,
 );
+on_every_era_and_e!(always: an_undone_sweep_leaves_every_table_as_it_was);
 
 on_every_era!(
     an_undone_edit_leaves_every_table_as_it_was,

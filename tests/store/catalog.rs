@@ -17,6 +17,7 @@ use crate::support::row::Row;
 use crate::{on_every_era, on_every_era_and_e};
 
 on_every_era!(
+    always:
     a_fixture_has_the_columns_of_its_era,
     a_fixture_has_the_triggers_of_its_era,
     a_fixture_has_the_functions_of_its_era,

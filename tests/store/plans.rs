@@ -12,6 +12,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 
 on_every_era!(
+    replay_and_undo_chunks_scan_no_whole_table,
     the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them,
     dead_letters_come_by_their_primary_key_either_way,
 );
@@ -21,7 +22,6 @@ on_every_era!(
     a_shape_adds_nothing_to_the_plan_of_a_look_up,
     failed_rows_are_counted_by_the_index_of_failed_rows,
     the_heads_of_outbox_streams_come_by_index,
-    replay_and_undo_chunks_scan_no_whole_table,
 );
 
 /// Many outbox and inbox rows, of which one in a hundred failed often.

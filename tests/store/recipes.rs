@@ -11,6 +11,7 @@ use crate::support::worker::Worker;
 use crate::{on_era_e, on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
+    always:
     a_row_that_waits_for_later_blocks_its_stream,
     rows_with_equal_times_do_not_block_each_other,
     nothing_blocks_an_inbox_row,
@@ -31,8 +32,9 @@ on_every_era_and_e!(
     an_urgent_inbox_row_without_stream_stops_the_inbox_from_d_on,
     maintenance_deletes_what_is_parked_in_the_inbox,
 );
-on_eras!([era_d D, era_e E, era_e_plus EPlus] an_inbox_row_without_state_is_lost_when_it_is_moved);
+on_eras!([era_d D, era_e E, era_e_plus EPlus] always: an_inbox_row_without_state_is_lost_when_it_is_moved);
 on_era_e!(
+    always:
     a_dead_letter_recovers_until_its_message_is_done,
     whoever_changes_a_recovering_dead_letter_breaks_the_link,
     the_sweep_breaks_the_link_and_the_message_runs_twice,

@@ -18,11 +18,14 @@ use whizbang::error::Result;
 use whizbang::testing::packages::{self, Installation, Package};
 use whizbang::testing::server::{Binaries, Listen, Server, ServerSpec};
 
+use super::era::Era;
+
 pub struct Cluster {
     key: String,
     lock: PathBuf,
     heartbeat: PathBuf,
     place: Place,
+    templates: [OnceLock<String>; Era::EPlus as usize + 1],
 }
 
 enum Place {
@@ -48,7 +51,7 @@ impl Cluster {
         spec.listen = Listen::SocketAndTcp(server.port());
         let (lock, heartbeat) = (folder.path().join("lock"), folder.path().join("heartbeat"));
         let place = Place::Private(Private { server: Mutex::new(server), spec, _folder: folder });
-        Arc::new(Self { key: "private".to_owned(), lock, heartbeat, place })
+        Arc::new(Self { key: "private".to_owned(), lock, heartbeat, place, templates: Default::default() })
     }
 
     fn open() -> Self {
@@ -58,7 +61,8 @@ impl Cluster {
         let lock = folder.with_extension("lock");
         if let Ok(url) = std::env::var("TEST_DATABASE_URL") {
             let heartbeat = folder.with_extension("heartbeat");
-            return Self { key, lock, heartbeat, place: Place::Given(Url::parse(&url).unwrap()) };
+            let place = Place::Given(Url::parse(&url).unwrap());
+            return Self { key, lock, heartbeat, place, templates: Default::default() };
         }
         need_programs();
         let _turn = locked(&lock);
@@ -68,12 +72,17 @@ impl Cluster {
             File::create(&heartbeat).unwrap();
         }
         let server = Server::attach(&folder).unwrap().unwrap_or_else(|| start(&folder, &heartbeat));
-        Self { key, lock, heartbeat, place: Place::Shared(server) }
+        Self { key, lock, heartbeat, place: Place::Shared(server), templates: Default::default() }
     }
 
     /// Digest of everything that a template is made of.
     pub fn key(&self) -> &str {
         &self.key
+    }
+
+    /// The name of an era's template, once this process has checked that it is up to date.
+    pub fn template(&self, era: Era) -> &OnceLock<String> {
+        &self.templates[era as usize]
     }
 
     /// Waits until no other test process holds the lock.

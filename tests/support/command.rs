@@ -4,6 +4,7 @@ use std::ffi::OsString;
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::Arc;
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -13,6 +14,7 @@ use tempfile::TempDir;
 
 use super::database::TestDatabase;
 use super::limit;
+use super::operator::Grants;
 use super::redact::Redactor;
 use super::terminal::Terminal;
 
@@ -27,12 +29,23 @@ pub struct Whizbang {
     through: Vec<OsString>,
     home: TempDir,
     redactor: Redactor,
+    config: String,
+    database: Option<Database>,
+}
+
+/// What a command needs to know of its [`TestDatabase`].
+struct Database {
+    owner_url: String,
+    grants: Arc<Grants>,
+    as_owner: bool,
 }
 
 impl Whizbang {
-    /// Against `db`, by WHIZBANG_DATABASE_URL.
+    /// Runs against `db` as an operator, with exactly the grants that `migrate grants` prints for the configuration.
     pub fn new(db: &TestDatabase) -> Self {
-        let mut program = Self::without_database().env("WHIZBANG_DATABASE_URL", db.url());
+        let mut program = Self::without_database().env("WHIZBANG_DATABASE_URL", db.operator_url());
+        program.database =
+            Some(Database { owner_url: db.url(), grants: Arc::clone(db.grants()), as_owner: false });
         let mut redactor = Redactor::default().hide(db.name(), "[database]");
         if let Some((folder, port)) = db.cluster().address() {
             let port = port.to_string();
@@ -42,12 +55,21 @@ impl Whizbang {
         program
     }
 
+    /// Runs as the owner instead. Use it only for commands that an operator may not run, such as `migrate run`.
+    pub fn by_owner(mut self) -> Self {
+        let database = self.database.as_mut().unwrap();
+        database.as_owner = true;
+        let url = database.owner_url.clone();
+        self.env("WHIZBANG_DATABASE_URL", url)
+    }
+
     pub fn without_database() -> Self {
         limit::set();
         let home = tempfile::tempdir().unwrap();
         let redactor = Redactor::default().hide(home.path().to_string_lossy(), "[home]");
         let (args, env, through) = Default::default();
-        let program = Self { args, env, stdin: None, through, home, redactor };
+        let program =
+            Self { args, env, stdin: None, through, home, redactor, config: String::new(), database: None };
         let folders = [("HOME", ""), ("XDG_CONFIG_HOME", "config"), ("XDG_STATE_HOME", "state")];
         let more = [("XDG_DATA_HOME", "data"), ("XDG_CACHE_HOME", "cache"), ("XDG_RUNTIME_DIR", "runtime")];
         let program = folders.into_iter().chain(more).fold(program, |program, (name, folder)| {
@@ -95,7 +117,8 @@ impl Whizbang {
     }
 
     /// Writes config.toml.
-    pub fn config(self, toml: &str) -> Self {
+    pub fn config(mut self, toml: &str) -> Self {
+        toml.clone_into(&mut self.config);
         let folder = self.home.path().join("config/whizbang");
         std::fs::create_dir_all(&folder).unwrap();
         std::fs::write(folder.join("config.toml"), toml).unwrap();
@@ -147,6 +170,12 @@ impl Whizbang {
     }
 
     fn command(&self, program: &Path, before: &[OsString]) -> Command {
+        match &self.database {
+            // The owner's command may change the schema.
+            Some(database) if database.as_owner => database.grants.expire(),
+            Some(database) => database.grants.ensure(&self.config),
+            None => (),
+        }
         let mut command = Command::new(program);
         command.args(before).args(&self.args).env_clear().current_dir(self.home.path());
         command.envs(self.env.iter().map(|(name, value)| (name, value)));

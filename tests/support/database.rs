@@ -12,8 +12,10 @@ use url::Url;
 use uuid::Uuid;
 
 use super::cluster::Cluster;
+use super::command::Output;
 use super::era::Era;
 use super::limit;
+use super::operator::{self, Grants, OPERATOR};
 use super::release::Release;
 use super::row::Row;
 use super::template;
@@ -30,6 +32,7 @@ pub struct TestDatabase {
     era: Era,
     cluster: Arc<Cluster>,
     roles: Mutex<Vec<String>>,
+    grants: Arc<Grants>,
     /// A cached connection and its runtime. Connecting costs more than most queries.
     idle: Mutex<Option<(runtime::Id, PgConnection)>>,
 }
@@ -46,7 +49,7 @@ impl TestDatabase {
     }
 
     async fn on(cluster: Arc<Cluster>, era: Era) -> Self {
-        let mut maintenance = connect(&cluster.url("postgres")).await;
+        let mut maintenance = maintenance_of(&cluster).await;
         let template = template::ensure(&cluster, &mut maintenance, era).await;
         Self::create(cluster, maintenance, era, &template).await
     }
@@ -54,16 +57,18 @@ impl TestDatabase {
     /// A database as a release left it: a service in the schema `orders`, and the record of changes to it.
     pub async fn released(release: Release) -> Self {
         let cluster = Cluster::shared();
-        let mut maintenance = connect(&cluster.url("postgres")).await;
+        let mut maintenance = maintenance_of(&cluster).await;
         let template = template::released(&cluster, &mut maintenance, release).await;
         let era = if release == Release::FIRST { Era::C } else { Era::EPlus };
-        Self::create(cluster, maintenance, era, &template).await
+        let db = Self::create(cluster, maintenance, era, &template).await;
+        db.grants.expire();
+        db
     }
 
     /// A database with nothing in it, for what creates schemas itself.
     pub async fn empty() -> Self {
         let cluster = Cluster::shared();
-        let maintenance = connect(&cluster.url("postgres")).await;
+        let maintenance = maintenance_of(&cluster).await;
         Self::create(cluster, maintenance, Era::C, "template0").await
     }
 
@@ -78,7 +83,8 @@ impl TestDatabase {
             .execute(sqlx::AssertSqlSafe(format!("CREATE DATABASE {name} TEMPLATE {template} {strategy}")))
             .await
             .unwrap_or_else(|error| panic!("cannot copy {template}: {error}"));
-        Self { name, era, cluster, roles: Mutex::default(), idle: Mutex::default() }
+        let grants = Arc::new(Grants::new(Arc::clone(&cluster), &name));
+        Self { name, era, cluster, grants, roles: Mutex::default(), idle: Mutex::default() }
     }
 
     pub fn era(&self) -> Era {
@@ -93,7 +99,20 @@ impl TestDatabase {
         &self.cluster
     }
 
-    /// URL, as superuser, over the Unix socket of our own server.
+    pub fn grants(&self) -> &Arc<Grants> {
+        &self.grants
+    }
+
+    /// The operator's URL, which [`Whizbang::new`](super::command::Whizbang::new) uses.
+    pub fn operator_url(&self) -> String {
+        as_role(&self.url(), OPERATOR)
+    }
+
+    pub fn operator_tcp_url(&self) -> String {
+        as_role(&self.tcp_url(), OPERATOR)
+    }
+
+    /// The owner's URL, over the Unix socket of our own server. The owner is a superuser.
     pub fn url(&self) -> String {
         self.cluster.url(&self.name)
     }
@@ -107,15 +126,13 @@ impl TestDatabase {
         let role = format!("role_{}", Uuid::now_v7().simple());
         self.execute(&format!("CREATE ROLE {role} LOGIN PASSWORD '{role}'")).await;
         self.roles.lock().unwrap().push(role.clone());
-        let url = self.url();
-        if url.contains("user=postgres") {
-            let url = url.replace("user=postgres", &format!("user={role}"));
-            return (role, url);
-        }
-        let mut url = Url::parse(&url).unwrap();
-        url.set_username(&role).unwrap();
-        url.set_password(Some(&role)).unwrap();
-        (role, url.into())
+        let url = as_role(&self.url(), &role);
+        (role, url)
+    }
+
+    /// Runs a script as the owner with `psql -1`.
+    pub fn psql(&self, script: &str) -> Output {
+        operator::psql(&self.cluster, &self.name, script)
     }
 
     /// A connection of its own, with the schema of the service in its search_path.
@@ -146,7 +163,13 @@ impl TestDatabase {
         *self.idle.lock().unwrap() = Some((Handle::current().id(), connection));
     }
 
+    /// Runs statements as the owner. If they create or rename objects, the operator gets the printed grants again.
     pub async fn execute(&self, sql: &str) {
+        let adds_objects =
+            ["CREATE TABLE", "CREATE VIEW", "CREATE SCHEMA", "FUNCTION", "SEQUENCE", "RENAME TO"];
+        if adds_objects.iter().any(|words| sql.contains(words)) {
+            self.grants.expire();
+        }
         let mut connection = self.take().await;
         connection
             .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(sql)))
@@ -234,6 +257,23 @@ impl Drop for TestDatabase {
         })
         .join();
     }
+}
+
+/// Changes the role in a URL. Every role's password is its name.
+fn as_role(url: &str, role: &str) -> String {
+    if url.contains("user=postgres") {
+        return url.replace("user=postgres", &format!("user={role}"));
+    }
+    let mut url = Url::parse(url).unwrap();
+    url.set_username(role).unwrap();
+    url.set_password(Some(role)).unwrap();
+    url.into()
+}
+
+async fn maintenance_of(cluster: &Cluster) -> PgConnection {
+    let mut maintenance = connect(&cluster.url("postgres")).await;
+    template::create_operator(cluster, &mut maintenance).await;
+    maintenance
 }
 
 async fn connect(url: &str) -> PgConnection {

@@ -7,6 +7,7 @@ pub mod data;
 pub mod database;
 pub mod era;
 pub mod limit;
+pub mod operator;
 pub mod pooler;
 pub mod proxy;
 pub mod redact;

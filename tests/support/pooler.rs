@@ -30,7 +30,7 @@ impl Pooler {
         let account = Account::for_server().unwrap();
         account.own_folder(folder.path()).unwrap();
         let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap().local_addr().unwrap().port();
-        let server = Url::parse(&db.tcp_url()).unwrap();
+        let server = Url::parse(&db.operator_tcp_url()).unwrap();
         let (host, server_port) = (server.host_str().unwrap(), server.port().unwrap_or(5432));
         let (user, password) = (server.username(), server.password().unwrap_or_default());
         let path = folder.path().display();

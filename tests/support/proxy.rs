@@ -41,7 +41,12 @@ impl State {
 
 impl Proxy {
     pub fn new(db: &TestDatabase) -> Self {
-        let mut url = Url::parse(&db.tcp_url()).unwrap();
+        Self::to(&db.operator_tcp_url())
+    }
+
+    /// Like [`Proxy::new`], for another role's URL.
+    pub fn to(url: &str) -> Self {
+        let mut url = Url::parse(url).unwrap();
         let target = (url.host_str().unwrap(), url.port().unwrap_or(5432));
         let target = target.to_socket_addrs().unwrap().next().unwrap();
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();

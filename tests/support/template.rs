@@ -7,6 +7,7 @@ use std::process::{Command, Stdio};
 use std::str::FromStr;
 
 use flate2::read::GzDecoder;
+use sha2::{Digest, Sha256};
 use sqlx::postgres::{PgConnectOptions, PgConnection};
 use sqlx::{Connection, Executor};
 use whizbang::testing::migrate;
@@ -15,16 +16,63 @@ use whizbang::testing::whizbang_schema::{Shape, files_between};
 use super::cluster::Cluster;
 use super::database::SCHEMA;
 use super::era::Era;
+use super::operator::{self, OPERATOR};
 use super::release::Release;
 
-/// Builds the template of `era` if necessary, and returns its name.
+/// Makes every function need a grant, as in a hardened database.
+const REVOKE_EXECUTE: &str = r"DO $$ DECLARE name text; BEGIN
+    FOR name IN SELECT nspname FROM pg_namespace WHERE nspname NOT LIKE 'pg\_%' AND nspname <> 'information_schema' LOOP
+        EXECUTE format('REVOKE EXECUTE ON ALL FUNCTIONS IN SCHEMA %I FROM PUBLIC', name);
+    END LOOP;
+END $$";
+
+/// Builds the template of `era`, with the operator's grants, if necessary. Returns its name.
 pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era) -> String {
-    built(cluster, maintenance, era.letter(), async |url| {
+    if let Some(name) = cluster.template(era).get() {
+        return name.clone();
+    }
+    let schema = built(cluster, maintenance, era.letter(), async |url| {
         let mut connection = connect(url).await;
         fill(&mut connection, era).await;
         connection.close().await.unwrap();
     })
-    .await
+    .await;
+    let _turn = cluster.lock();
+    if let Some(name) = cluster.template(era).get() {
+        return name.clone();
+    }
+    let name = with_grants(cluster, maintenance, &schema).await;
+    cluster.template(era).get_or_init(|| name).clone()
+}
+
+/// Returns the name of a copy of `schema` in which the operator has the printed grants.
+///
+/// The server outlives a rebuild of the program. So each test process prints the grants, and their digest is part of the
+/// name.
+async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: &str) -> String {
+    let building = format!("{schema}_granting");
+    run(maintenance, &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)")).await;
+    run(maintenance, &format!("CREATE DATABASE {building} TEMPLATE {schema}")).await;
+    let grants = operator::print(cluster, &building, "").expect_status(0).stdout;
+    let digest: String = Sha256::digest(&grants).iter().take(6).map(|byte| format!("{byte:02x}")).collect();
+    let name = format!("{schema}_{digest}");
+    if exists(maintenance, &name).await {
+        run(maintenance, &format!("DROP DATABASE {building} WITH (FORCE)")).await;
+    } else {
+        operator::psql(cluster, &building, &grants).expect_status(0);
+        finish(maintenance, &building, &name).await;
+    }
+    name
+}
+
+/// Creates the operator's role, unless the server has it.
+pub async fn create_operator(cluster: &Cluster, maintenance: &mut PgConnection) {
+    let missing = format!("SELECT to_regrole('{OPERATOR}') IS NULL");
+    if sqlx::query_scalar(sqlx::AssertSqlSafe(missing.as_str())).fetch_one(&mut *maintenance).await.unwrap() {
+        let _turn = cluster.lock();
+        let create = format!("CREATE ROLE {OPERATOR} LOGIN PASSWORD '{OPERATOR}'");
+        run(maintenance, &format!("DO $$ BEGIN IF ({missing}) THEN {create}; END IF; END $$")).await;
+    }
 }
 
 /// Builds the template that holds the database of a release if necessary, and returns its name.
@@ -51,9 +99,14 @@ async fn built(
     run(maintenance, &format!("DROP DATABASE IF EXISTS {building} WITH (FORCE)")).await;
     run(maintenance, &format!("CREATE DATABASE {building} TEMPLATE template0")).await;
     fill(&cluster.url(&building)).await;
+    operator::psql(cluster, &building, REVOKE_EXECUTE).expect_status(0);
+    finish(maintenance, &building, &name).await;
+    name
+}
+
+async fn finish(maintenance: &mut PgConnection, building: &str, name: &str) {
     run(maintenance, &format!("ALTER DATABASE {building} WITH ALLOW_CONNECTIONS false")).await;
     run(maintenance, &format!("ALTER DATABASE {building} RENAME TO {name}")).await;
-    name
 }
 
 async fn fill(connection: &mut PgConnection, era: Era) {

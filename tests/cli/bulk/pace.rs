@@ -229,8 +229,10 @@ async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
 
 async fn in_production_many_messages_begin_with_a_canary(db: TestDatabase) {
     fill(&db, 1_001).await;
-    let config =
-        format!("[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n", db.url());
+    let config = format!(
+        "[profile.live]\nurl = '{}'\nschema = 'orders_svc'\nenvironment = 'production'\n",
+        db.operator_url()
+    );
     let ids = all_ids(&db).await;
     let run = |args: &[&str]| {
         Whizbang::new(&db)

@@ -56,7 +56,11 @@ impl Fixture {
     }
 
     fn migrate(&self) -> Value {
-        self.program(&["migrate", "run", "--reason", "upgrade", "--yes"]).run().expect_status(0).json()
+        self.program(&["migrate", "run", "--reason", "upgrade", "--yes"])
+            .by_owner()
+            .run()
+            .expect_status(0)
+            .json()
     }
 
     fn assert_chain_is_whole(&self) {

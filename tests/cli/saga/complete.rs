@@ -24,7 +24,7 @@ async fn second_person(db: &TestDatabase) -> String {
 
 /// Plans the completion; gives its operation.
 async fn planned(db: &TestDatabase, id: &str) -> String {
-    let output = run(db, &db.url(), &["saga", "complete", id, "--yes"]).expect_status(5);
+    let output = run(db, &db.operator_url(), &["saga", "complete", id, "--yes"]).expect_status(5);
     assert!(output.stderr.contains("whizbang operation approve"), "{}", output.stderr);
     db.scalar("SELECT operation_id::text FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1")
         .await
@@ -39,14 +39,14 @@ async fn nobody_completes_a_saga_alone() {
     let (db, id) = paid("WAITING").await;
     let operation = planned(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
-    run(&db, &db.url(), &apply).expect_status(5);
-    run(&db, &db.url(), &["operation", "approve", &operation, "--yes"]).expect_status(9);
+    run(&db, &db.operator_url(), &apply).expect_status(5);
+    run(&db, &db.operator_url(), &["operation", "approve", &operation, "--yes"]).expect_status(9);
     assert_eq!(state(&db).await, "WAITING");
     let other = second_person(&db).await;
     run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
-    let done = run(&db, &db.url(), &apply).expect_status(0).json();
+    let done = run(&db, &db.operator_url(), &apply).expect_status(0).json();
     assert_eq!((&done["data"][0]["result"], state(&db).await.as_str()), (&json!("done"), "COMPLETED"));
-    run(&db, &db.url(), &apply).expect_status(6);
+    run(&db, &db.operator_url(), &apply).expect_status(6);
     assert_eq!(db.scalar::<i64>("SELECT version FROM checkouts").await, 4, "once");
     let record: Value =
         db.scalar("SELECT body::jsonb FROM whizbang_operator.audit ORDER BY sequence DESC LIMIT 1").await;
@@ -62,11 +62,11 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
     db.execute("UPDATE checkouts SET version = 9").await;
     let apply = ["operation", "apply", &operation, "--yes"];
-    let output = run(&db, &db.url(), &apply).expect_status(6);
+    let output = run(&db, &db.operator_url(), &apply).expect_status(6);
     assert!(output.stderr.contains("it has version 9, not 3"), "{}", output.stderr);
     // Nothing was started, so the approval is still valid.
     db.execute("UPDATE checkouts SET version = 3").await;
-    run(&db, &db.url(), &apply).expect_status(0);
+    run(&db, &db.operator_url(), &apply).expect_status(0);
     assert_eq!(state(&db).await, "COMPLETED");
 }
 
@@ -79,7 +79,7 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
         ("UPDATE checkouts SET state = 'FAILED'", "at its end already"),
     ] {
         db.execute(change).await;
-        let output = run(&db, &db.url(), &["saga", "complete", &id, "--yes"]).expect_status(6);
+        let output = run(&db, &db.operator_url(), &["saga", "complete", &id, "--yes"]).expect_status(6);
         assert!(output.stderr.contains(why), "{}", output.stderr);
     }
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
@@ -88,7 +88,7 @@ async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
 #[tokio::test]
 async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
     let (db, id) = paid("WAITING").await;
-    run(&db, &db.url(), &["saga", "complete", &id, "--yes", "--break-glass"]).expect_status(0);
+    run(&db, &db.operator_url(), &["saga", "complete", &id, "--yes", "--break-glass"]).expect_status(0);
     assert_eq!(state(&db).await, "COMPLETED");
     let record: Value = db.scalar("SELECT to_jsonb(o) FROM whizbang_operator.operations AS o").await;
     assert_eq!((&record["action"], record["glass_broken_at"].is_null()), (&json!("complete"), false));
@@ -98,15 +98,15 @@ async fn break_glass_completes_a_saga_without_approval_and_is_recorded() {
 async fn a_compensation_needs_a_second_person_if_the_policy_requires_it() {
     let (db, id) = paid("PAID").await;
     let set = ["policy", "set", "compensate", "--over", "0", "--reason", "money", "--yes"];
-    Whizbang::new(&db).args(set).run().expect_status(0);
-    run(&db, &db.url(), &["saga", "compensate", &id, "--yes"]).expect_status(5);
+    Whizbang::new(&db).by_owner().args(set).run().expect_status(0);
+    run(&db, &db.operator_url(), &["saga", "compensate", &id, "--yes"]).expect_status(5);
     assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("PAID", 0));
     let operation: String = db
         .scalar("SELECT operation_id::text FROM whizbang_operator.operations WHERE action = 'compensate'")
         .await;
     let other = second_person(&db).await;
     run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
-    run(&db, &db.url(), &["operation", "apply", &operation, "--yes"]).expect_status(0);
+    run(&db, &db.operator_url(), &["operation", "apply", &operation, "--yes"]).expect_status(0);
     assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("COMPENSATED", 1));
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
 }

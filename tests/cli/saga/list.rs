@@ -146,7 +146,7 @@ async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
 async fn a_saga_section_applies_only_to_its_profiles() {
     let db = database().await;
     checkout(1, "PAID").insert(&db).await;
-    let profile = |name: &str| format!("[profile.{name}]\nurl = \"{}\"\n", db.url());
+    let profile = |name: &str| format!("[profile.{name}]\nurl = \"{}\"\n", db.operator_url());
     let config = format!(
         "{}{}{CONFIG}\n[saga.other]\nprofiles = ['b']\nquery = 'SELECT 1 AS saga_id'",
         profile("a"),

@@ -67,7 +67,7 @@ async fn the_undo_command_names_the_service(db: TestDatabase) {
 async fn the_undo_command_repeats_the_url_without_its_password(db: TestDatabase) {
     let id = text(db.insert(Row::outbox()).await);
     change(&db, 0, &["park", &id]);
-    for (url, told) in [(db.url(), db.url()), (db.tcp_url(), "..".to_owned())] {
+    for (url, told) in [(db.operator_url(), db.operator_url()), (db.operator_tcp_url(), "..".to_owned())] {
         let told = format!(" --database-url '{told}'");
         let blocked = ["stream", "blocked", &id, "-o", "json", "--database-url", &url];
         let output = Whizbang::new(&db).args(blocked).run().expect_status(0);

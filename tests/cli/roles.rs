@@ -1,0 +1,142 @@
+//! The three kinds of role on the newest schema, set up as the documentation says.
+
+mod configured;
+mod released;
+
+use serde_json::Value;
+
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+
+const READER: &[&str] = &["--read-only"];
+const OPERATOR: &[&str] = &[];
+const APPROVER: &[&str] = &["--approver"];
+
+/// A role that runs commands with one configuration.
+struct Role<'a> {
+    db: &'a TestDatabase,
+    name: String,
+    url: String,
+    config: &'a str,
+}
+
+impl<'a> Role<'a> {
+    async fn without_grants(db: &'a TestDatabase, config: &'a str) -> Self {
+        let (name, url) = db.create_role().await;
+        Self { db, name, url, config }
+    }
+
+    /// Does what `migrate grants | psql -1` does.
+    async fn new(db: &'a TestDatabase, config: &'a str, kind: &[&str]) -> Self {
+        let role = Self::without_grants(db, config).await;
+        db.psql(&role.printed_grants(kind)).expect_status(0);
+        role
+    }
+
+    fn printed_grants(&self, kind: &[&str]) -> String {
+        let program = Whizbang::new(self.db).by_owner().config(self.config);
+        program.args(["migrate", "grants", "--role", &self.name]).args(kind).run().expect_status(0).stdout
+    }
+
+    fn run(&self, args: &[&str]) -> Output {
+        let program = Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &self.url);
+        program.config(self.config).args(args).args(["-o", "json"]).run()
+    }
+
+    fn change(&self, args: &[&str]) -> Output {
+        self.run(&[args, &["--reason", "known cause", "--yes"]].concat())
+    }
+
+    /// The warnings and problems that `doctor` reports about the schema and the privileges.
+    fn complaints(&self) -> Vec<Value> {
+        let report = self.run(&["doctor"]).expect_status(0).json();
+        let findings = report["data"].as_array().unwrap();
+        assert!(findings.iter().any(|finding| finding["check"] == "privileges"), "{report}");
+        let checks = ["era", "unknown-schema", "operator-schema", "functions", "privileges"];
+        let complains = |finding: &&Value| {
+            // A check that a missing grant stops is a problem, whatever its name.
+            finding["status"] == "problem"
+                || finding["status"] == "warning" && checks.iter().any(|check| finding["check"] == *check)
+        };
+        findings.iter().filter(complains).cloned().collect()
+    }
+
+    /// Applies the GRANT statements that `doctor` prints, and checks that they are enough.
+    fn follow_doctor(&self) {
+        let complaints = self.complaints();
+        let remedies = complaints.iter().flat_map(|finding| finding["remedies"].as_array().unwrap());
+        let grants: Vec<&str> =
+            remedies.filter_map(Value::as_str).filter(|text| text.starts_with("GRANT ")).collect();
+        assert!(!grants.is_empty(), "{complaints:#?}");
+        self.db.psql(&grants.join("\n")).expect_status(0);
+        assert_eq!(self.complaints(), [] as [Value; 0]);
+    }
+}
+
+fn warnings(output: &Output) -> Vec<&str> {
+    output.stderr.lines().filter(|line| line.starts_with("warning:")).collect()
+}
+
+#[tokio::test]
+async fn doctor_accepts_the_printed_grants_of_every_kind_of_role() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(Row::live_instance()).await;
+    for kind in [READER, OPERATOR, APPROVER] {
+        let role = Role::new(&db, "", kind).await;
+        assert_eq!(role.complaints(), [] as [Value; 0], "{kind:?}");
+        assert_eq!(warnings(&role.run(&["dlq", "list"]).expect_status(0)), [""; 0], "{kind:?}");
+    }
+}
+
+#[tokio::test]
+async fn doctor_prints_the_grants_that_a_role_lacks_and_no_others() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(Row::live_instance()).await;
+    for kind in [READER, OPERATOR, APPROVER] {
+        let role = Role::new(&db, "", kind).await;
+        let name = &role.name;
+        db.execute(&format!(
+            "REVOKE ALL ON wh_dead_letters, wh_settings FROM {name};
+             REVOKE ALL ON FUNCTION whizbang_operator.is_approved FROM {name}"
+        ))
+        .await;
+        role.follow_doctor();
+        let writes =
+            format!("SELECT has_table_privilege('{name}', 'wh_dead_letters', 'INSERT, UPDATE, DELETE')");
+        assert_eq!(db.scalar::<bool>(&writes).await, kind == OPERATOR, "{kind:?}");
+    }
+}
+
+#[tokio::test]
+async fn an_unknown_trigger_costs_readers_and_approvers_one_short_warning() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.execute(
+        "CREATE FUNCTION pass() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NEW; END';
+         CREATE TRIGGER pass BEFORE UPDATE ON wh_dead_letters FOR EACH ROW EXECUTE FUNCTION pass();
+         INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 0)",
+    )
+    .await;
+    db.insert(DeadLetter::outbox()).await;
+    let operator = Role::new(&db, "", OPERATOR).await;
+    let planned = operator.change(&["dlq", "hold", "--all"]).expect_status(5).json();
+    let operation = planned["summary"]["operation_id"].as_str().unwrap();
+
+    let listed = Role::new(&db, "", READER).await.run(&["dlq", "list"]).expect_status(0);
+    assert_eq!(listed.json()["data"].as_array().unwrap().len(), 1);
+    let approved =
+        Role::new(&db, "", APPROVER).await.change(&["operation", "approve", operation]).expect_status(0);
+    for output in [listed, approved] {
+        let warnings = warnings(&output);
+        assert!(
+            matches!(warnings[..], [line] if line.len() <= 100 && line.contains("doctor")),
+            "{warnings:?}"
+        );
+    }
+    assert_eq!(
+        operator.change(&["operation", "apply", operation]).expect_status(0).json()["summary"]["done"],
+        1
+    );
+}
