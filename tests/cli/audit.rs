@@ -433,9 +433,10 @@ async fn the_record_needs_no_service_but_its_own_schema() {
         "CREATE SCHEMA whizbang_operator; SET search_path = whizbang_operator; {OPERATOR_SCHEMA}"
     ))
     .await;
-    audit(&db, &["list"]).expect_status(0);
-    audit(&db, &["verify"]).expect_status(0);
-    audit(&db, &["export"]).expect_status(0);
+    for command in ["list", "verify", "export"] {
+        // `migrate grants` needs a service, so no operator exists here.
+        Whizbang::new(&db).by_owner().args(["audit", command]).run().expect_status(0);
+    }
 }
 
 async fn a_role_that_may_not_see_the_record_can_still_read(db: TestDatabase) {

@@ -484,7 +484,7 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     Whizbang::new(&db).args(["dlq", "note", &id, "text", "--reason", "r", "--yes"]).run().expect_status(0);
     db.execute(
-        "SET search_path = whizbang_operator;
+        "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator; SET search_path = whizbang_operator;
          DO $$ DECLARE id uuid := (SELECT operation_id FROM operations ORDER BY started_at DESC LIMIT 1);
          BEGIN FOR i IN 1..300 LOOP PERFORM append_audit(id); END LOOP; END $$",
     )

@@ -201,7 +201,8 @@ async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     let findings = doctor(&db, &pooler.url().replace("sslmode=disable", "sslmode=prefer"));
     assert_eq!(status(&findings, "pooler"), "note");
     assert_eq!(status(&findings, "tls"), "warning", "that of the pooler to the server is not ours");
-    assert_eq!(status(&findings, "role"), "warning");
+    assert_eq!(status(&findings, "role"), "ok");
+    assert_eq!(status(&doctor(&db, &db.url()), "role"), "warning");
     let plain = format!("{}?sslmode=disable", db.tcp_url().split('?').next().unwrap());
     assert_eq!(status(&doctor(&db, &plain), "tls"), "warning");
 }

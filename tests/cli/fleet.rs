@@ -38,6 +38,7 @@ impl Shop {
     }
 
     fn command(&self, line: &str) -> Whizbang {
+        self.orders.grants().ensure("");
         Whizbang::without_database().config(&self.config).args(line.split(' '))
     }
 
@@ -309,7 +310,11 @@ async fn undo_names_the_operation_and_its_service_also_in_a_shared_database() {
 async fn a_change_of_an_operation_finds_the_service_that_has_it() {
     let shop = Shop::new().await;
     shop.payments.insert(DeadLetter::alone()).await;
-    shop.run("policy set replay --over 0 --profile payments --reason r --yes").expect_status(0);
+    Whizbang::new(&shop.payments)
+        .by_owner()
+        .args("policy set replay --over 0 --reason r --yes".split(' '))
+        .run()
+        .expect_status(0);
     let plan =
         shop.run("replay --all --plan-only --profile payments --reason r -o ids").expect_status(0).stdout;
     for verb in ["apply", "resume", "cancel", "approve", "reject"] {

@@ -63,7 +63,8 @@ pub fn psql(db: &TestDatabase, script: &str) -> Output {
 }
 
 fn up_to_date(db: &TestDatabase) -> bool {
-    let status = migrate(db, &["status", "-o", "json"]).expect_status(0).json();
+    let status =
+        Whizbang::new(db).by_owner().args(["migrate", "status", "-o", "json"]).run().expect_status(0).json();
     status["summary"]["up_to_date"].as_bool().unwrap()
 }
 

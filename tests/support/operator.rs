@@ -49,7 +49,15 @@ impl Grants {
 pub fn print(cluster: &Cluster, database: &str, config: &str) -> Output {
     Whizbang::without_database()
         .config(config)
-        .args(["migrate", "grants", "--role", OPERATOR, "--database-url", &cluster.url(database)])
+        .args([
+            "migrate",
+            "grants",
+            "--all-schemas",
+            "--role",
+            OPERATOR,
+            "--database-url",
+            &cluster.url(database),
+        ])
         .run()
 }
 

@@ -169,7 +169,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     for verb in REPAIR_VERBS {
         call(verb, &["needs_approval", "use_approval"]);
     }
-    call("audit", &["is_approved", "money_at_risk", "record_look"]);
+    call("audit", &["is_approved", "money_at_risk", "record_look", "items_digest", "prunes_of"]);
     call(APPROVE, &["decide_operation"]);
     call("promote", &["mark_dead_letter_permanently_failed", "schedule_next_dead_letter_attempt"]);
     call("retry", &["compute_partition"]);

@@ -2,13 +2,20 @@
 
 use std::time::Duration;
 
-use whizbang::testing::whizbang_schema::Shape;
-
 use super::{fill, plan, program, record_is_whole, resume, state, totals};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::operator;
 use crate::support::template::upgrade;
+
+/// The script that upgrades the service, and gives the operator the grants for the new era.
+async fn deploy(from: Era, to: Era) -> String {
+    let upgraded = TestDatabase::new(to).await;
+    let grants = operator::print(upgraded.cluster(), upgraded.name(), "").expect_status(0).stdout;
+    let upgrade = upgrade(from.shape(), to.shape());
+    format!("SET lock_timeout = '10s'; SET search_path = orders_svc, public; {upgrade}{grants}")
+}
 
 async fn bodies_are_those_of_the_dead_letters(db: &TestDatabase) {
     for table in ["wh_outbox", "wh_inbox"] {
@@ -26,6 +33,7 @@ async fn bodies_are_those_of_the_dead_letters(db: &TestDatabase) {
 #[tokio::test]
 async fn the_next_era_arrives_in_the_middle_of_a_replay() {
     let db = TestDatabase::new(Era::C).await;
+    let deploy = deploy(Era::C, Era::D).await;
     fill(&db, 50).await;
     for _ in 0..30 {
         db.insert(DeadLetter::inbox().message_type("Bulk.Placed")).await;
@@ -36,8 +44,7 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    let upgrade = upgrade(Shape::C, Shape::D);
-    db.execute(&format!("SET lock_timeout = '10s'; SET search_path = orders_svc, public; {upgrade}")).await;
+    db.execute(&deploy).await;
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [80, 80, 0, 0, 0]);
     // Rows have their state row whether they were inserted before or after the deploy.
@@ -53,6 +60,7 @@ async fn the_next_era_arrives_in_the_middle_of_a_replay() {
 #[tokio::test]
 async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     let db = TestDatabase::new(Era::D).await;
+    let deploy = deploy(Era::D, Era::EPlus).await;
     fill(&db, 50).await;
     let operation = plan(&db);
     let mut run = resume(&db, &operation).args(["--rate", "40/s"]).spawn();
@@ -60,8 +68,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
         assert!(run.is_running());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
-    let upgrade = upgrade(Shape::D, Shape::Complete);
-    db.execute(&format!("SET lock_timeout = '10s'; SET search_path = orders_svc, public; {upgrade}")).await;
+    db.execute(&deploy).await;
     assert!(run.is_running(), "the deploy came too late to say anything");
     assert_eq!(totals(&run.wait().expect_status(0)), [50, 50, 0, 0, 0]);
     assert_eq!(state(&db).await, (50, 50));

@@ -116,7 +116,14 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
     assert_eq!(rows(&listed)[1]["ticket"], recorded.ticket_of_promote);
     for (row, (id, .., expected)) in rows(&shown).iter().zip(recorded.operations) {
         assert_eq!(row["items"].as_array().unwrap().len() as u64, expected[0], "{id}");
-        assert_eq!(totals(&read(&["operation", "show", id]).json()["summary"]), *expected, "{id}");
+        let mut progress = *expected;
+        // A message that was handed over to the service is pending until the service has put it back.
+        let handed_over =
+            row["items"].as_array().unwrap().iter().filter(|item| item["code"] == "handed-over").count()
+                as u64;
+        progress[1] -= handed_over;
+        progress[4] += handed_over;
+        assert_eq!(totals(&read(&["operation", "show", id]).json()["summary"]), progress, "{id}");
     }
 
     let findings = column(&read(&["finding", "list"]), "state");

@@ -24,7 +24,9 @@ fn offered(release: Release) -> BTreeMap<String, CommandSurface> {
 }
 
 fn takes_flag(argument: &Arg, flag: &str) -> bool {
-    let name = flag.trim_start_matches('-');
+    let Some(name) = flag.strip_prefix("--") else {
+        return argument.get_short().is_some_and(|short| flag == format!("-{short}"));
+    };
     argument.get_long() == Some(name) || argument.get_all_aliases().unwrap_or_default().contains(&name)
 }
 

@@ -28,8 +28,9 @@ WITH refund AS (DELETE FROM billing.charges WHERE trip = $1::uuid),
 UPDATE trips SET state = 'COMPENSATED', version = version + 1, updated_at = now() WHERE id = $1::uuid
 """
 
-[invariant.charged-twice]
-sql = "SELECT trip::text AS key FROM billing.ledger GROUP BY trip HAVING count(*) > 1"
+[[invariant]]
+name = "charged-twice"
+query = "SELECT trip AS saga_id FROM billing.ledger GROUP BY trip HAVING count(*) > 1"
 "#;
 
 /// A stuck saga behind a view, with tables and a function in another schema.

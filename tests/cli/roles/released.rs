@@ -21,6 +21,14 @@ async fn granted_by<'a>(db: &'a TestDatabase, release: Release, file: &str) -> R
         grants = grants.replace(&format!("\"{name}\""), &role.name);
     }
     db.psql(&grants).expect_status(0);
+    // By PostgreSQL's default, everyone may execute the functions that a deploy adds. The releases relied on that
+    // default for `audit verify` too.
+    db.execute(&format!(
+        "GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO PUBLIC;
+         GRANT EXECUTE ON FUNCTION whizbang_operator.items_digest(uuid), whizbang_operator.items_digest(uuid, integer),
+             whizbang_operator.prunes_of TO PUBLIC"
+    ))
+    .await;
     role
 }
 
@@ -48,8 +56,8 @@ async fn reads_work(role: &Role<'_>) {
     assert_eq!(checked.status, Role::new(role.db, "", OPERATOR).await.run(&["check"]).status, "{checked:#?}");
 }
 
-/// Runs each command on one outbox message. Returns how many of them skipped a check.
-async fn changes_work(role: &Role<'_>, commands: &[&[&str]]) -> usize {
+/// Runs each command on one outbox message. Returns the result of [`skipped`] for each.
+async fn changes_work(role: &Role<'_>, commands: &[&[&str]]) -> Vec<usize> {
     let stream = Uuid::now_v7();
     let id = role.db.insert(Row::stored_event(stream, 1)).await;
     role.db.insert(Row::outbox().id(id).stream(stream)).await;
@@ -60,7 +68,7 @@ async fn changes_work(role: &Role<'_>, commands: &[&[&str]]) -> usize {
         assert_eq!(output.json()["summary"]["done"], 1, "{command:?}");
         skipped(&output)
     };
-    commands.iter().map(run).sum()
+    commands.iter().map(run).collect()
 }
 
 const CHANGES: [&[&str]; 6] = [
@@ -83,7 +91,7 @@ async fn an_operator_of_130171d_keeps_working() {
     // The upgraded service's own functions need more grants for a replay.
     changes_work(&role, &CHANGES[..5]).await;
     role.follow_doctor();
-    assert_eq!(changes_work(&role, &CHANGES).await, 0);
+    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
 }
 
 #[tokio::test]
@@ -91,9 +99,14 @@ async fn an_operator_of_1f0b279_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = granted_by(&db, Release::SECOND, "grants-operator.sql").await;
     reads_work(&role).await;
-    changes_work(&role, &CHANGES).await;
+    changes_work(&role, &CHANGES[..5]).await;
+    assert_eq!(
+        changes_work(&role, &[CHANGES[2], CHANGES[5]]).await.last(),
+        Some(&1),
+        "replay skips its new checks"
+    );
     role.follow_doctor();
-    assert_eq!(changes_work(&role, &CHANGES).await, 0);
+    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
 }
 
 #[tokio::test]

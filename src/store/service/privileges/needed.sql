@@ -99,6 +99,11 @@ SELECT CASE WHEN ours THEN 'audit' ELSE 'read' END, 'table', schema, format('%I.
        has_table_privilege(oid, 'SELECT')
 FROM relation WHERE NOT is_sequence
 UNION ALL
+-- A service that was upgraded from era B may have left copies of its dead letters in public. Several checks read them.
+SELECT 'read', 'table', 'public', 'public.wh_dead_letters', 'SELECT', has_table_privilege(oid, 'SELECT')
+FROM pg_class
+WHERE relname = 'wh_dead_letters' AND relnamespace = to_regnamespace('public') AND oid NOT IN (SELECT oid FROM relation)
+UNION ALL
 SELECT verb, CASE WHEN is_sequence THEN 'sequence' ELSE 'table' END, schema, format('%I.%I', schema, name), privilege,
        CASE WHEN is_sequence THEN has_sequence_privilege(oid, privilege) ELSE has_table_privilege(oid, privilege) END
 FROM (SELECT * FROM touched UNION SELECT * FROM sequenced) AS t
