@@ -328,7 +328,11 @@ async fn a_change_of_an_operation_finds_the_service_that_has_it() {
 async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
     let shop = Shop::new().await;
     let letter = shop.orders.insert(DeadLetter::alone().body(json!({"city": "Lisbn"}))).await;
-    shop.run("policy set look --over 0 --profile orders --reason r --yes").expect_status(0);
+    Whizbang::new(&shop.orders)
+        .by_owner()
+        .args("policy set look --over 0 --reason r --yes".split(' '))
+        .run()
+        .expect_status(0);
     let edit = format!("dlq edit {letter} --allow-lossy --yes");
     assert_eq!(
         shop.proposal(&edit, "").await["command"],

@@ -143,7 +143,8 @@ async fn a_role_without_privileges(db: TestDatabase) {
     trouble(park(at(&url), id).run(), 9, "may not use schema", grants);
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA}, public TO {role};
-         GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA}, public TO {role}"
+         GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA}, public TO {role};
+         GRANT EXECUTE ON ALL FUNCTIONS IN SCHEMA {SCHEMA} TO {role}"
     ))
     .await;
     at(&url).args(["dlq", "list"]).run().expect_status(0);
