@@ -507,10 +507,10 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
             .run()
             .expect_status(0);
         db.execute(&format!(
-            "SET search_path = whizbang_operator;
+            "SET LOCAL SESSION AUTHORIZATION whizbang_test_operator; SET search_path = whizbang_operator;
              DO $$ DECLARE id uuid := (SELECT operation_id FROM operations ORDER BY started_at DESC LIMIT 1);
              BEGIN WHILE (SELECT sequence FROM audit_head) < {last} LOOP PERFORM append_audit(id); END LOOP; END $$;
-             SET session_replication_role = replica; {tampering}"
+             RESET SESSION AUTHORIZATION; SET session_replication_role = replica; {tampering}"
         ))
         .await;
         let broken = ask(&db, &["audit-chain"]);

@@ -101,12 +101,9 @@ async fn a_promoted_projection_item_comes_back_as_it_was(db: TestDatabase) {
     }
     if db.era() >= Era::E {
         // The service recreates the row with a partition, a version and a link to its dead letter.
-        expected.extend([
-            "created_at",
-            "partition_number",
-            "recovered_from_dead_letter_id",
-            "stream_version",
-        ]);
+        expected.extend(["created_at", "partition_number", "recovered_from_dead_letter_id"]);
+        // In E+, a trigger gave the original row its version too.
+        expected.extend((db.era() == Era::E).then_some("stream_version"));
     } else {
         assert_eq!(after["partition_number"], 17);
         expected.extend((db.era() == Era::D).then_some("priority"));
