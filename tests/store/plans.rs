@@ -129,7 +129,9 @@ async fn the_first_page_of_poison_candidates_comes_by_the_index_on_attempts(db: 
             "{newest:?}: {plan}"
         );
         // Unused sort keys must drop out, so that the index can provide the order by attempts.
-        let sorts: Vec<&str> = plan.lines().filter(|line| line.contains("Sort Key")).collect();
+        // A branch that the planner has emptied names no table in its sort key.
+        let sorts: Vec<&str> =
+            plan.lines().filter(|line| line.contains("Sort Key") && line.contains('.')).collect();
         assert!(newest.is_some() || sorts.len() >= 3, "{plan}");
         for sorted in sorts {
             assert_eq!(sorted.contains("attempts"), newest.is_none(), "{newest:?}: {plan}");
