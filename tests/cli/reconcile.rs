@@ -180,9 +180,14 @@ async fn a_saga_without_an_id_harms_no_other() {
 async fn on_a_terminal_repairs_need_a_yes() {
     let (db, id) = paid("PAID").await;
     for (answer, status, refunds) in [("n", 5, 0), ("y", 0, 1)] {
-        let program = Whizbang::new(&db).config(&by_policy("compensate"));
-        let mut terminal =
-            program.args(["reconcile", "checkout", "--apply", "--reason", "r"]).spawn_on_terminal();
+        let program = Whizbang::new(&db).config(&by_policy("compensate")).args([
+            "reconcile",
+            "checkout",
+            "--apply",
+            "--reason",
+            "r",
+        ]);
+        let mut terminal = program.spawn_on_terminal();
         terminal.expect(&id);
         terminal.expect("1 of 1?");
         terminal.send_line(answer);
