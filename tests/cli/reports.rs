@@ -304,7 +304,7 @@ fn checked(report: &Value, told: &str) -> String {
         .map(|column| column.key)
         .collect();
     let rows = report["data"].as_array().unwrap_or_else(|| panic!("{told}: data is no array"));
-    let empty = ["migrate run", "config check", "audit prune", "dlq campaigns"]
+    let empty = ["migrate run", "config check", "audit prune", "dlq campaigns", "stream erase"]
         .iter()
         .any(|command| told.starts_with(command));
     assert!(empty || !rows.is_empty(), "{told}: no rows to look at: {report}");

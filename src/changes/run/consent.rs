@@ -35,7 +35,7 @@ pub(super) struct Consent {
 pub(super) enum Confirmation {
     Given(Consent),
     /// The matches don't fit into one transaction, so they are frozen as a plan before the prompt.
-    Deferred(StoredPlan),
+    Deferred(Box<StoredPlan>),
 }
 
 impl Change<'_> {
@@ -95,7 +95,9 @@ impl Change<'_> {
         let begun = context.store.operate(&self.request, Mode::Apply, assess).await?;
         drop(progress);
         context.adopt_server_clock();
-        let Begun::Left(proposal) = begun else { return StoredPlan::of(begun).map(Confirmation::Deferred) };
+        let Begun::Left(proposal) = begun else {
+            return Ok(Confirmation::Deferred(Box::new(StoredPlan::of(begun)?)));
+        };
         Ok(Confirmation::Given(Consent { shown: Some(shown), ..self.ask(context, &proposal)? }))
     }
 

@@ -19,7 +19,7 @@ use crate::ui::Progress;
 pub(super) enum Direct {
     Applied(Settled),
     /// The matches were stored as a plan instead, so that they need not be selected again.
-    TooLarge(StoredPlan),
+    TooLarge(Box<StoredPlan>),
     /// Other sessions have locked some of the rows.
     RowsLocked,
     /// Triggers in our schema decide this, once they see the size of the change.
@@ -53,7 +53,7 @@ impl Change<'_> {
         let work = async |tx: &mut AuditedTx<'_>| self.change_or_plan(tx, consent, glass, &progress).await;
         Ok(match context.store.operate(&self.request, Mode::Apply, work).await? {
             Begun::Done(settled) => Direct::Applied(settled),
-            Begun::Planned(plan, proposal) => Direct::TooLarge(StoredPlan { plan, proposal }),
+            Begun::Planned(plan, proposal) => Direct::TooLarge(Box::new(StoredPlan { plan, proposal })),
             Begun::Left(_) => Direct::RowsLocked,
             Begun::NeedsApprover(_) => Direct::NeedsApprover,
         })
