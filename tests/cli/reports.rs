@@ -251,29 +251,23 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             }
             _ => (arguments, &[&[]]),
         };
-        if modes.len() > 1 {
-            check_that_no_flag_is_ignored(command, |flag| {
-                Whizbang::new(&db)
-                    .config(&saga::repair::by_sql())
-                    .args(command.split(' '))
-                    .args(arguments.iter().copied())
-                    .args(["--reason", "r", "--dry-run", "-o", "json"])
-                    .args(flag.iter().copied())
-                    .stdin("{}")
-                    .run()
-            });
-        }
-        for mode in modes {
+        let run = |flags: &[&str]| {
             let program = Whizbang::new(&db);
             let needs_owner = ["migrate run", "policy set"].contains(command);
-            let output = if needs_owner { program.by_owner() } else { program }
+            if needs_owner { program.by_owner() } else { program }
                 .config(&saga::repair::by_sql())
                 .args(command.split(' '))
                 .args(arguments.iter().copied())
-                .args(mode.iter().copied())
+                .args(flags.iter().copied())
                 .args(["-o", "json"])
                 .stdin("{}")
-                .run();
+                .run()
+        };
+        if let [dry_run, _] = modes {
+            check_that_no_flag_is_ignored(command, |flag| run(&[dry_run, flag].concat()));
+        }
+        for mode in modes {
+            let output = run(mode);
             let told = format!("{command} {arguments:?} {mode:?}");
             // One row is leased by an instance that is gone.
             let violated = *command == "invariant check" && output.status == 1;
