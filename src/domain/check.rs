@@ -14,7 +14,8 @@ pub use range::Range;
 /// The state of a check, in ascending order of severity. The most severe of several wins.
 ///
 /// UNKNOWN outranks WARNING because it may hide something critical. CRITICAL outranks both because it is certain.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum State {
     #[default]
     Ok,
@@ -38,13 +39,8 @@ impl State {
     }
 
     /// The spelling in JSON: `warning`.
-    pub const fn word(self) -> &'static str {
-        match self {
-            Self::Ok => "ok",
-            Self::Warning => "warning",
-            Self::Unknown => "unknown",
-            Self::Critical => "critical",
-        }
+    pub fn word(self) -> &'static str {
+        self.into()
     }
 
     /// The inverse of [`word`](Self::word).

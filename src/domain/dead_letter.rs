@@ -82,7 +82,9 @@ impl DeadLetter {
     /// What happens to it next, by the rules of its service.
     pub fn next(&self, rules: RecoveryRules) -> Next {
         Next::of(
-            (self.recovery_status, self.disposition, self.recovered_at.is_some()),
+            self.recovery_status,
+            self.disposition,
+            self.recovered_at.is_some(),
             &self.source_table,
             self.next_recovery_at,
             rules,
@@ -93,7 +95,9 @@ impl DeadLetter {
 impl Next {
     /// Like [`DeadLetter::next`], from the individual columns.
     pub fn of(
-        (status, disposition, recovered): (RecoveryStatus, Disposition, bool),
+        status: RecoveryStatus,
+        disposition: Disposition,
+        recovered: bool,
         source_table: &str,
         next_recovery_at: Option<Instant>,
         rules: RecoveryRules,

@@ -12,7 +12,8 @@ use sha2::{Digest, Sha256};
 /// The maximum length of a violation's key in bytes, so that it fits in an index.
 const LONGEST_KEY: usize = 1_000;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Severity {
     /// Needs a look.
     Warning,
@@ -23,16 +24,14 @@ pub enum Severity {
 impl Severity {
     pub const ALL: [Self; 2] = [Self::Warning, Self::Critical];
 
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Warning => "warning",
-            Self::Critical => "critical",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 
 /// How a violation should be repaired.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum RepairPolicy {
     /// Take back what was done.
     Compensate,
@@ -45,12 +44,8 @@ pub enum RepairPolicy {
 impl RepairPolicy {
     pub const ALL: [Self; 3] = [Self::Compensate, Self::ProbeAndComplete, Self::Human];
 
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Compensate => "compensate",
-            Self::ProbeAndComplete => "probe-and-complete",
-            Self::Human => "human",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 
@@ -130,7 +125,8 @@ pub fn bad_name(name: &str) -> Option<&'static str> {
 }
 
 /// An invariant of the service's own tables.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum BuiltIn {
     /// Era D: an inbox row without a state row can never be claimed (facts §1.3).
     InboxWithoutState,
@@ -169,19 +165,8 @@ impl BuiltIn {
         Self::InboxAboutToBeDeleted,
     ];
 
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::InboxWithoutState => "inbox-without-state",
-            Self::RecoveredButNowhere => "recovered-but-nowhere",
-            Self::DeadLetterInTwoPlaces => "dead-letter-in-two-places",
-            Self::LeaseOfGoneInstance => "lease-of-gone-instance",
-            Self::PerspectiveEventWithoutEvent => "perspective-event-without-event",
-            Self::ParkedPastUntil => "parked-past-until",
-            Self::TwoUnrecoveredIncarnations => "two-unrecovered-incarnations",
-            Self::PastCapWithoutError => "past-cap-without-error",
-            Self::StreamBlockedForEver => "stream-blocked-for-ever",
-            Self::InboxAboutToBeDeleted => "inbox-about-to-be-deleted",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     pub const fn severity(self) -> Severity {
@@ -250,7 +235,8 @@ impl BuiltIn {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Verdict {
     /// Its query returned nothing.
     Holds,
@@ -263,13 +249,8 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Holds => "holds",
-            Self::Violated => "violated",
-            Self::Unknown => "unknown",
-            Self::NotApplicable => "not-applicable",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

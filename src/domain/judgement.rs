@@ -21,7 +21,8 @@ pub use self::rules::RULES;
 use super::tools::glob::Glob;
 
 /// What to do about an error.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Verdict {
     /// Try the step again, inside its attempts and its deadline
     Retry,
@@ -36,14 +37,8 @@ pub enum Verdict {
 }
 
 impl Verdict {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Retry => "retry",
-            Self::Compensate => "compensate",
-            Self::Quarantine => "quarantine",
-            Self::Probe => "probe",
-            Self::Page => "page",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

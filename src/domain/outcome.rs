@@ -2,7 +2,8 @@
 
 use std::fmt;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Fate {
     /// It was dead-lettered again, and nobody has replayed the new dead letter.
     DeadAgain,
@@ -43,16 +44,8 @@ impl Fate {
         matches!(self, Self::DeadAgain | Self::Refused | Self::Failing)
     }
 
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::DeadAgain => "dead-again",
-            Self::Refused => "refused",
-            Self::Failing => "failing",
-            Self::Waiting => "waiting",
-            Self::Processed => "processed",
-            Self::Settled => "settled",
-            Self::MaybeDeleted => "maybe-deleted",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     /// The wording for people.
@@ -117,7 +110,8 @@ impl OutcomeEvidence {
 }
 
 /// The evidence for a [`Fate`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Evidence {
     /// A new dead letter, or the one that was replayed.
     DeadLetter,
@@ -132,14 +126,8 @@ pub enum Evidence {
 }
 
 impl Evidence {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::DeadLetter => "dead-letter",
-            Self::Row => "row",
-            Self::Event => "event",
-            Self::Receptor => "receptor",
-            Self::Cursor => "cursor",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

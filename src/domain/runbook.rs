@@ -184,7 +184,8 @@ impl FromStr for Comparison {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum StepResult {
     /// The step ran and ended with an allowed exit code.
     Done,
@@ -196,13 +197,8 @@ pub enum StepResult {
 }
 
 impl StepResult {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Done => "done",
-            Self::Skipped => "skipped",
-            Self::Failed => "failed",
-            Self::NotRun => "not-run",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

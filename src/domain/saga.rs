@@ -90,7 +90,8 @@ impl FromStr for Messages {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Standing {
     Running,
     Compensating,
@@ -116,16 +117,8 @@ impl Standing {
     ];
 
     /// The name in machine formats and flags.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Running => "running",
-            Self::Compensating => "compensating",
-            Self::CompensationFailed => "compensation-failed",
-            Self::Succeeded => "succeeded",
-            Self::Failed => "failed",
-            Self::Ended => "ended",
-            Self::Unknown => "unknown",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     /// Whether the saga has ended; `None` where that is not known.

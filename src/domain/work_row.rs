@@ -91,7 +91,8 @@ impl WorkRow {
 }
 
 /// The state of a work row. The first variant that applies wins.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum WorkState {
     /// Finished, and kept in debug mode.
     Done,
@@ -110,15 +111,7 @@ pub enum WorkState {
 }
 
 impl WorkState {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Done => "done",
-            Self::Coalescing => "coalescing",
-            Self::Leased => "leased",
-            Self::Parked => "parked",
-            Self::Retrying => "retrying",
-            Self::Scheduled => "scheduled",
-            Self::Waiting => "waiting",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }

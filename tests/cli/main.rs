@@ -1,6 +1,7 @@
 //! The program as a process: status, standard output and standard error together.
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
+mod acknowledging;
 mod approvals;
 mod audit;
 mod bulk;

@@ -21,6 +21,7 @@ use std::pin::Pin;
 use super::cache::{CheckOptions, SagaCounts, ServiceCache};
 use crate::domain::check::{Unit, Value};
 use crate::domain::diagnosis::Problem;
+use crate::domain::tools::text::counted;
 use crate::error::Result;
 use crate::store::service::parts::Part;
 use crate::store::{ReadTx, Statement};
@@ -136,11 +137,6 @@ impl Reading {
         let command = command.unwrap_or(&self.command).to_owned();
         Self { need: Some(Need { text: text.into(), command, remedy: None }), ..self }
     }
-}
-
-/// `1 row`, `2 rows`.
-fn counted(count: i64, one: &str, many: &str) -> String {
-    if count == 1 { format!("1 {one}") } else { format!("{count} {many}") }
 }
 
 /// Reports a count of sagas, as a lower bound if some could not be read.

@@ -96,13 +96,13 @@ async fn verify(
     progress.begin(chain.sequence().unsigned_abs());
     progress.say("step 2 of 2");
     for first in (1..=chain.sequence()).step_by(CHUNK as usize) {
-        let range = (first, chain.sequence().min(first + CHUNK - 1));
+        let last = chain.sequence().min(first + CHUNK - 1);
         if let Some(found) =
-            store.read_bare(async |tx| audit::difference(tx, range, valid_up_to).await).await?
+            store.read_bare(async |tx| audit::difference(tx, first, last, valid_up_to).await).await?
         {
             return Ok(Some(broken_content(found)));
         }
-        progress.set(range.1.unsigned_abs());
+        progress.set(last.unsigned_abs());
     }
     if broken.is_some() {
         return Ok(broken);

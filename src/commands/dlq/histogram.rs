@@ -28,7 +28,8 @@ pub struct Histogram {
 }
 
 /// What dead letters can be grouped by.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 enum GroupBy {
     /// Why they died
     #[default]
@@ -50,17 +51,8 @@ enum GroupBy {
 }
 
 impl GroupBy {
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Reason => "reason",
-            Self::Type => "type",
-            Self::Status => "status",
-            Self::Generation => "generation",
-            Self::Age => "age",
-            Self::Signature => "signature",
-            Self::Stream => "stream",
-            Self::Tenant => "tenant",
-        }
+    fn name(self) -> &'static str {
+        self.into()
     }
 
     /// The column that the database groups by. `None` for tenants, which have no column.

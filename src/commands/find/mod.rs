@@ -42,7 +42,8 @@ pub struct Find {
 }
 
 /// Where to look.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 enum SearchArea {
     /// Dead letters
     DeadLetters,
@@ -62,12 +63,8 @@ impl SearchArea {
     }
 
     /// The value of `--in`.
-    const fn name(self) -> &'static str {
-        match self {
-            Self::DeadLetters => "dead-letters",
-            Self::Work => "work",
-            Self::Events => "events",
-        }
+    fn name(self) -> &'static str {
+        self.into()
     }
 
     /// The plural noun for use in a sentence.

@@ -25,7 +25,8 @@ pub struct Histogram {
 }
 
 /// What failed rows can be grouped by.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 enum GroupBy {
     /// Why they failed last
     #[default]
@@ -47,17 +48,8 @@ enum GroupBy {
 }
 
 impl GroupBy {
-    const fn name(self) -> &'static str {
-        match self {
-            Self::Reason => "reason",
-            Self::Attempts => "attempts",
-            Self::Type => "type",
-            Self::Destination => "destination",
-            Self::Table => "table",
-            Self::Tenant => "tenant",
-            Self::Age => "age",
-            Self::Signature => "signature",
-        }
+    fn name(self) -> &'static str {
+        self.into()
     }
 
     const fn column(self) -> CountBy {

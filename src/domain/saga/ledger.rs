@@ -20,7 +20,8 @@ pub struct ReportEntry {
     sum_in: Option<u64>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Difference {
     /// The saga succeeded, but is not in the report.
     Missing,
@@ -35,14 +36,8 @@ pub enum Difference {
 }
 
 impl Difference {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Missing => "missing",
-            Self::Orphan => "orphan",
-            Self::Double => "double",
-            Self::AmountDiffers => "amount-differs",
-            Self::NotYetReported => "not-yet-reported",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

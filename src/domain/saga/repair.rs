@@ -15,7 +15,8 @@ use crate::domain::change::Action;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::tools::instant::Instant;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Repair {
     Compensate,
     /// Finishes a saga whose effects all exist already.
@@ -23,11 +24,8 @@ pub enum Repair {
 }
 
 impl Repair {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Compensate => "compensate",
-            Self::Complete => "complete",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     pub const fn action(self) -> Action {
@@ -77,7 +75,8 @@ impl Key {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum State {
     /// The repair is recorded, and its call may not have run yet.
     Started,
@@ -106,16 +105,8 @@ impl State {
         Self::Failed,
     ];
 
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Started => "started",
-            Self::Made => "made",
-            Self::Unknown => "unknown",
-            Self::Refused => "refused",
-            Self::Done => "done",
-            Self::CompensationFailed => "compensation-failed",
-            Self::Failed => "failed",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 
     /// Whether the repair may still be under way, or has work left.

@@ -6,7 +6,8 @@ use super::{Definition, Saga, Standing};
 use crate::domain::tools::duration::coarse;
 use crate::domain::tools::instant::Instant;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Test {
     /// The saga is past its deadline. Without a deadline, it is past its SLA and is not known to make progress.
     Age,
@@ -20,12 +21,8 @@ impl Test {
     pub const ALL: [Self; 3] = [Self::Age, Self::Progress, Self::State];
 
     /// The name in machine formats and flags.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Age => "age",
-            Self::Progress => "progress",
-            Self::State => "state",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -21,7 +21,8 @@ pub enum Numbers {
     AsWritten,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Change {
     /// Only in the right document.
     Added,
@@ -32,12 +33,8 @@ pub enum Change {
 
 impl Change {
     /// Its name in JSON.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Added => "added",
-            Self::Removed => "removed",
-            Self::Changed => "changed",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -107,7 +107,8 @@ pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) 
 }
 
 /// A second person's decision on a plan.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum Decision {
     /// The plan may run within a day.
     Approved,
@@ -116,11 +117,8 @@ pub enum Decision {
 }
 
 impl Decision {
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Approved => "approved",
-            Self::Rejected => "rejected",
-        }
+    pub fn name(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -245,7 +245,8 @@ pub struct Difference {
 /// The hashes of these records, and of all records up to `right` (`None`: the whole chain), must already be verified.
 pub async fn difference(
     tx: &mut ReadTx<'_>,
-    (first, last): (i64, i64),
+    first: i64,
+    last: i64,
     right: Option<i64>,
 ) -> Result<Option<Difference>> {
     let compare = statement(DIFFERENCES).bind(first).bind(last).bind(right).bind(None::<i32>);

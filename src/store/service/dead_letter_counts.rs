@@ -18,7 +18,8 @@ queries! {
     HISTOGRAM = [PASSING, NEEDS_YOU, sql!("service/dead_letters/histogram.sql")], needs: ["wh_dead_letters"];
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum CountBy {
     /// failure_reason, as its number.
     Reason,
@@ -35,16 +36,8 @@ pub enum CountBy {
 }
 
 impl CountBy {
-    const fn word(self) -> &'static str {
-        match self {
-            Self::Reason => "reason",
-            Self::Type => "type",
-            Self::Status => "status",
-            Self::Generation => "generation",
-            Self::Age => "age",
-            Self::Stream => "stream",
-            Self::Error => "error",
-        }
+    fn word(self) -> &'static str {
+        self.into()
     }
 }
 

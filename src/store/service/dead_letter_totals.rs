@@ -193,8 +193,14 @@ impl FromRow<'_, PgRow> for BucketRow {
 
 impl BucketRow {
     fn judged(self, rules: RecoveryRules) -> Bucket {
-        let stands = (self.status, self.disposition, self.recovered);
-        let next = Next::of(stands, &self.source_table, Some(self.due_at), rules);
+        let next = Next::of(
+            self.status,
+            self.disposition,
+            self.recovered,
+            &self.source_table,
+            Some(self.due_at),
+            rules,
+        );
         let step = next_step(self.reason, self.recovery_attempts);
         let comes_back = matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
         Bucket {

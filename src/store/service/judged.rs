@@ -254,8 +254,7 @@ pub(in crate::store) async fn dead_letters(
     let all = cases(DEAD_LETTERS, Admitted::ANY);
     let which = |keys| cases(WHICH_DEAD_LETTERS, keys);
     let once = cases(ONCE_DEAD_LETTERS, Admitted::ANY);
-    let found =
-        judged(tx, CaseRequest { filter: &filter.messages, counts }, true, all, (which, once)).await?;
+    let found = judged(tx, CaseRequest { filter: &filter.messages, counts }, true, all, which, once).await?;
     let admitted = found.admitted(&filter.messages);
     Ok((admitted, found.verdicts))
 }
@@ -269,7 +268,7 @@ pub(in crate::store) async fn work_rows(tx: &mut ReadTx<'_>, filter: &WorkFilter
     let once = cases(ONCE_WORK_ROWS, Admitted::ANY);
     let which = |keys| cases(WHICH_WORK_ROWS, keys);
     let asked = CaseRequest { filter: &filter.messages, counts: false };
-    let found = judged(tx, asked, false, all, (which, once)).await?;
+    let found = judged(tx, asked, false, all, which, once).await?;
     Ok(found.admitted(&filter.messages))
 }
 
@@ -278,7 +277,8 @@ async fn judged(
     asked: CaseRequest<'_>,
     dead: bool,
     all: Statement,
-    (which, once): (impl FnOnce(Admitted) -> Statement, Statement),
+    which: impl FnOnce(Admitted) -> Statement,
+    once: Statement,
 ) -> Result<JudgedCases> {
     let mut found = JudgedCases::default();
     if !asked.filter.is_judged() && !asked.counts {

@@ -103,7 +103,7 @@ pub async fn trace(tx: &mut ReadTx<'_>, id: Uuid) -> Result<MessageTrace> {
     }
     // Operations on dead letters and the event of a projection have other ids, so they need another query.
     if trace.dead.is_empty() && trace.event_id().unwrap_or(message_id) == id {
-        other_tables::answered(tx, &mut trace, (&seen, &changed)).await?;
+        other_tables::answered(tx, &mut trace, &seen, &changed).await?;
     } else {
         other_tables::search(tx, &mut trace, id).await?;
     }

@@ -118,7 +118,8 @@ impl FromRow<'_, PgRow> for CandidateKey {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
 pub enum CountBy {
     /// failure_reason, as its number.
     Reason,
@@ -136,17 +137,8 @@ pub enum CountBy {
 }
 
 impl CountBy {
-    const fn word(self) -> &'static str {
-        match self {
-            Self::Reason => "reason",
-            Self::Attempts => "attempts",
-            Self::Type => "type",
-            Self::Destination => "destination",
-            Self::Table => "table",
-            Self::Tenant => "tenant",
-            Self::Age => "age",
-            Self::Error => "error",
-        }
+    fn word(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -67,10 +67,8 @@ impl Undoing {
             UndoMethod::TakeOut | UndoMethod::Unsend => {
                 let edited = self.options.method == UndoMethod::Unsend;
                 let gone = items.iter().filter(|(_, item)| !item.letter_here);
-                let (gone, messages): (Vec<i32>, Vec<Uuid>) =
-                    gone.map(|(_, item)| (item.done.ordinal, item.done.message_id)).unzip();
-                let gone = (gone.as_slice(), messages.as_slice());
-                let taken = undo::take_out(tx, table, operation, &ordinals, gone, edited).await?;
+                let gone: Vec<i32> = gone.map(|(_, item)| item.done.ordinal).collect();
+                let taken = undo::take_out(tx, table, operation, &ordinals, &gone, edited).await?;
                 changes.done.extend(taken);
             }
             UndoMethod::Letter => {

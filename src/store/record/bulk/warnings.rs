@@ -48,8 +48,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
         let status = RecoveryStatus::from_i32(kind.recovery_status);
         let disposition = Disposition::from_i32(kind.disposition);
         let due_at = (!kind.due).then_some(Instant::Infinity);
-        let of = (status, disposition, kind.recovered);
-        let what = match Next::of(of, &kind.source_table, due_at, recovery) {
+        let what = match Next::of(status, disposition, kind.recovered, &kind.source_table, due_at, recovery) {
             Next::Service(None) => "due for the service's own recovery now",
             Next::Service(_) => "due for the service's own recovery later",
             Next::HeldUntilDeploy => "due for the service's own recovery at the next deploy",

@@ -75,7 +75,8 @@ pub(super) fn ask_changed(tx: &ReadTx<'_>, id: Uuid) -> Statement {
 pub(super) async fn answered(
     tx: &mut ReadTx<'_>,
     trace: &mut MessageTrace,
-    (seen, changed): (&[Vec<PgRow>], &[PgRow]),
+    seen: &[Vec<PgRow>],
+    changed: &[PgRow],
 ) -> Result<()> {
     add_all(trace, seen)?;
     if !changed.is_empty() {

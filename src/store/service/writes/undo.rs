@@ -215,20 +215,22 @@ async fn remove_letters(
 /// Deletes the rows that a replay (or an edit, if `edited`) inserted, and restores their dead letters. Returns the
 /// reverted items.
 ///
-/// `recreate` lists the items whose dead letters must be reinserted, and `messages` their message ids. A dead letter
+/// `recreate` lists the items whose dead letters must be reinserted. A dead letter
 /// that cannot be restored is a bug (70), and rolls back the whole change.
 pub async fn take_out(
     tx: &mut AuditedTx<'_>,
     table: WorkTable,
     operation: Uuid,
     items: &[i32],
-    (recreate, messages): (&[i32], &[Uuid]),
+    recreate: &[i32],
     edited: bool,
 ) -> Result<BTreeSet<i32>> {
     let touched = touched(tx, operation, items).await?;
     let mut recreated = BTreeSet::new();
     if !recreate.is_empty() {
-        let others = linked::look(tx, messages).await?;
+        let gone = touched.iter().filter(|item| recreate.contains(&item.ordinal));
+        let messages: Vec<Uuid> = gone.map(|item| item.message_id).collect();
+        let others = linked::look(tx, &messages).await?;
         let columns = Columns::Recorded(columns::of_images(tx, operation, recreate).await?);
         let letters = rows::recorded_insert(
             tx.capabilities(),
