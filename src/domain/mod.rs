@@ -34,6 +34,7 @@ pub mod rerun;
 pub mod runbook;
 pub mod saga;
 pub mod scope;
+pub mod shell;
 pub mod signature;
 pub mod sought;
 pub mod status;

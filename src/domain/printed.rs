@@ -9,6 +9,8 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 use super::catalog::{self, Effect};
+use super::shell::CommandLine;
+pub use super::shell::quote;
 
 /// The program is installed under both names, because the service's own tool also uses the first.
 pub const NAMES: [&str; 2] = ["whizbang", "whizbang-ops"];
@@ -81,16 +83,6 @@ impl Connection {
     }
 }
 
-/// Quotes a word for the shell, if necessary.
-pub fn quote(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-' | '.' | '/');
-    if !word.is_empty() && word.chars().all(plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', "'\\''"))
-    }
-}
-
 /// A command with its arguments, displayed in backquotes. See `command!`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Command {
@@ -126,10 +118,7 @@ impl Command {
 
     /// The full shell line, with the connection flags and, if required, a placeholder for the reason.
     pub fn line(&self) -> String {
-        // The reason goes last, where it is easy to edit.
-        let words = self.words.as_str();
-        let (before, given) = words.find(" --reason ").map_or((words, ""), |at| words.split_at(at));
-        let effect = catalog::effect(words);
+        let effect = catalog::effect(&self.words);
         let mut connection = if effect == Effect::Local {
             Connection::default()
         } else {
@@ -139,10 +128,14 @@ impl Command {
             connection.profile = None;
         }
         connection.profile = self.profile.clone().or(connection.profile);
-        let connection = connection.flags(self.service.as_deref());
-        let lacks_reason = !words.ends_with(" --dry-run") && effect == Effect::Changes;
-        let reason = if given.is_empty() && lacks_reason { " --reason '..'" } else { given };
-        format!("{} {before}{connection}{reason}", program())
+        let mut line = CommandLine::default();
+        line.push(&self.words);
+        // The reason goes last, where it is easy to edit.
+        line.insert_before("--reason", &connection.flags(self.service.as_deref()));
+        if effect == Effect::Changes && !line.has("--reason") && !line.has("--dry-run") {
+            line.push("--reason '..'");
+        }
+        format!("{} {}", program(), line.text())
     }
 }
 

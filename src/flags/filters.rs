@@ -16,7 +16,7 @@ use crate::domain::printed::quote;
 use crate::domain::signature::ErrorSignature;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{SourceTable, WorkTable};
-use crate::domain::tools::glob::Glob;
+use crate::domain::tools::glob::{Glob, MAX_PATTERN_BYTES};
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::json_path::WhereClause;
 use crate::error::{Error, Result};
@@ -123,6 +123,11 @@ impl MessageFlags {
     fn filter(self, settings: &Settings) -> Result<MessageFilter> {
         if self.error_contains.iter().chain(&self.error_matches).any(|text| text.contains('\0')) {
             return Err(Error::usage("an error text cannot hold a NUL character"));
+        }
+        if self.error_matches.iter().any(|pattern| pattern.len() > MAX_PATTERN_BYTES) {
+            return Err(Error::usage(format!(
+                "--error-matches cannot be longer than {MAX_PATTERN_BYTES} bytes"
+            )));
         }
         Ok(MessageFilter {
             failure_reasons: self.failure_reasons,

@@ -9,6 +9,7 @@ use uuid::Uuid;
 use crate::domain::printed::{command, quote};
 use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
+use crate::input::blocking::interruptible;
 use crate::input::ids::{IdList, Malformed};
 use crate::input::records::unreadable;
 use crate::ui::Console;
@@ -97,7 +98,7 @@ pub fn text_of<'c>(
         return Ok(Some(("standard input", Box::new(console.stdin()))));
     }
     let Some(path) = argument.strip_prefix('@') else { return Ok(None) };
-    let file = File::open(path).map_err(|error| unreadable(path, error))?;
+    let file = interruptible(|| File::open(path)).map_err(|error| unreadable(path, error))?;
     Ok(Some((path, Box::new(file))))
 }
 

@@ -65,6 +65,9 @@ impl Moment {
 /// Parses the value of a flag such as `--older-than`, which is a time or a duration.
 pub fn bound(flag: &str, text: Option<String>) -> Result<Option<Bound>> {
     let Some(text) = text else { return Ok(None) };
-    let bound = Bound::parse(&text).map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;
+    // This machine's clock is good enough to tell which day `today` is.
+    let now = Instant::from_unix_micros(chrono::Utc::now().timestamp_micros());
+    let bound = Bound::parse(&text).and_then(|bound| bound.unless_skipped(now));
+    let bound = bound.map_err(|problem| Error::usage(format!("{flag} '{text}': {problem}")))?;
     Ok(Some(bound))
 }

@@ -7,6 +7,7 @@ use crate::domain::conclusion::{Conclusion, Previewed};
 use crate::domain::printed::Command;
 use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
+use crate::input::limits::{SHARED_INPUT_BYTES, read_bytes};
 use crate::ui::{Remark, Transcript, output_failure};
 use crate::view::{Column, Format, Kind, Layout, Shape, Summary, Writer, wrap};
 
@@ -38,8 +39,9 @@ impl Fleet<'_> {
     ) -> Result<ExitStatus> {
         self.console.layout().shown(&KIND)?;
         if self.launch.argv.iter().any(|word| word == "-" || word.ends_with("=-")) {
-            let read = self.console.stdin().read_to_end(&mut self.input);
-            read.map_err(|error| Error::usage("could not read standard input").because(error))?;
+            let read = read_bytes(self.console.stdin(), SHARED_INPUT_BYTES);
+            self.input =
+                read.map_err(|error| Error::usage("could not read standard input").because(error))?;
             self.console.note("each command needs the same standard input");
         }
         let for_people = self.layout.is_for_people() && self.layout.columns.is_none();

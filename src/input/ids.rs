@@ -10,11 +10,13 @@ use serde::Deserializer;
 use serde::de::{DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use uuid::Uuid;
 
+use super::blocking::interruptible;
+use super::limits::{MALFORMED_IDS, MESSAGE_BYTES, exceeded};
 use super::records::{Records, refuse, unreadable};
 use super::table::{Heading, same_name};
 use super::unicode::utf8;
 use crate::domain::tools::ids::parse_uuid;
-use crate::error::Result;
+use crate::error::{Error, Result};
 
 /// The id fields of our reports. If a row has several, the first wins, as in `-o ids`.
 pub const OF_REPORTS: &[&str] =
@@ -35,14 +37,23 @@ pub fn entries(
     fields: &[&str],
     mut take: impl FnMut(u64, Entry<'_>),
 ) -> Result<()> {
+    interruptible(|| read_entries(name, source, fields, &mut take))
+}
+
+fn read_entries(
+    name: &str,
+    source: impl Read,
+    fields: &[&str],
+    take: &mut dyn FnMut(u64, Entry<'_>),
+) -> Result<()> {
     let source = utf8(source).map_err(|error| unreadable(name, error))?;
-    let mut records = Records::new(name, source)?;
+    let mut records = Records::new(name, source, MESSAGE_BYTES)?;
     if !records.next_line()? {
         return Ok(());
     }
     let first = records.text().map_err(|why| records.refuse(None, &why))?;
     if is_json(first) {
-        return json(records, fields, &mut take);
+        return json(records, fields, take);
     }
     if let Some((heading, place)) = Heading::naming(first, fields) {
         while records.next_record()? {
@@ -75,13 +86,14 @@ fn json<R: BufRead>(
 ) -> Result<()> {
     let (name, first) = (records.name().to_owned(), records.line());
     let line = Rc::new(Cell::new(first));
-    let source = LineCounter { source: records.rest(), line: Rc::clone(&line) };
+    let source = LineCounter { source: records.rest(), line: Rc::clone(&line), room: MESSAGE_BYTES };
     let mut values = serde_json::Deserializer::from_reader(source);
     let wrong = |error: serde_json::Error| {
         let (line, message) = (first - 1 + error.line().max(1) as u64, error.to_string());
         // Drop serde's position, which is relative to the start of the JSON.
         let why = message.split(" at line ").next().unwrap_or_default();
-        refuse(&name, line, None, &format!("the JSON is damaged: {why}"))
+        let what = if error.is_io() { "the JSON cannot be read" } else { "the JSON is damaged" };
+        refuse(&name, line, None, &format!("{what}: {why}"))
     };
     loop {
         // White space may follow any value.
@@ -97,6 +109,8 @@ fn json<R: BufRead>(
 struct LineCounter<R> {
     source: R,
     line: Rc<Cell<u64>>,
+    /// How many more bytes the current line may have.
+    room: usize,
 }
 
 impl<R: Read> Read for LineCounter<R> {
@@ -104,6 +118,8 @@ impl<R: Read> Read for LineCounter<R> {
         let read = self.source.read(out)?;
         let ends = out[..read].iter().filter(|byte| **byte == b'\n').count();
         self.line.set(self.line.get() + ends as u64);
+        let room = if ends > 0 { Some(MESSAGE_BYTES) } else { self.room.checked_sub(read) };
+        self.room = room.ok_or_else(|| io::Error::other(exceeded("the line", MESSAGE_BYTES)))?;
         Ok(read)
     }
 }
@@ -223,6 +239,9 @@ pub struct Malformed {
 impl IdList {
     pub fn read(&mut self, name: &str, source: impl Read) -> Result<()> {
         entries(name, source, OF_REPORTS, |line, entry| {
+            if self.has_too_many_malformed() {
+                return;
+            }
             let before = self.ids.len() + self.malformed.len();
             // A line of only bullets or separators is fine, but an empty string is a missing id.
             let may_be_empty = match entry {
@@ -235,19 +254,31 @@ impl IdList {
             if !may_be_empty && self.ids.len() + self.malformed.len() == before {
                 self.malformed.push(Malformed { line: Some(line), word: String::new() });
             }
-        })
+        })?;
+        if self.has_too_many_malformed() {
+            return Err(Error::usage(format!(
+                "{name} has more than {MALFORMED_IDS} entries that are not ids"
+            )));
+        }
+        Ok(())
+    }
+
+    fn has_too_many_malformed(&self) -> bool {
+        self.malformed.len() > MALFORMED_IDS
     }
 
     /// Reads the ids in one argument or line, ignoring list punctuation and numbering.
     pub fn take(&mut self, line: Option<u64>, text: &str) {
         for (position, word) in text.split_whitespace().enumerate() {
+            if self.has_too_many_malformed() {
+                return;
+            }
             if position == 0 && is_list_number(word) && text.trim() != word {
                 continue;
             }
             let parts =
                 word.split([',', ';', '|']).map(|part| part.trim_matches(|c: char| !c.is_alphanumeric()));
-            let parts: Vec<&str> = parts.filter(|part| !part.is_empty()).collect();
-            match parts.iter().map(|part| parse_uuid(part)).collect::<Result<Vec<Uuid>, _>>() {
+            match parts.filter(|part| !part.is_empty()).map(parse_uuid).collect::<Result<Vec<Uuid>, _>>() {
                 Ok(ids) => self.ids.extend(ids),
                 // This may be a table row without its heading, so we cannot tell which of its ids are meant.
                 Err(error) => self.malformed.push(Malformed { line, word: error.word().to_owned() }),
@@ -289,6 +320,21 @@ mod tests {
         list.read("ids.txt", text)?;
         let lines = list.malformed.iter().filter_map(|malformed| malformed.line).collect();
         Ok((list.distinct().0, lines))
+    }
+
+    #[test]
+    fn a_text_that_is_no_id_list_is_refused() {
+        assert_eq!(read("x\n".repeat(MALFORMED_IDS).as_bytes()).unwrap().1.len(), MALFORMED_IDS);
+        assert!(read("x ".repeat(MALFORMED_IDS + 1).as_bytes()).is_err());
+    }
+
+    #[test]
+    fn later_lines_of_json_are_limited_too() {
+        let read = |text: &[u8]| {
+            let mut source = LineCounter { source: text, line: Rc::default(), room: 3 };
+            io::copy(&mut source, &mut io::sink())
+        };
+        assert!(read(b"abc").is_ok() && read(b"abcd").is_err());
     }
 
     #[test]

@@ -3,7 +3,9 @@
 //! Nothing is guessed. Ambiguous input is rejected with its position unless the user says how to read it.
 
 pub mod amounts;
+pub mod blocking;
 pub mod ids;
+pub mod limits;
 pub mod records;
 pub mod table;
 pub mod times;

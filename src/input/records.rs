@@ -2,16 +2,17 @@
 
 use std::io::{self, BufRead, Read};
 
+use super::limits::exceeded;
 use super::unicode::{MARK, SAVE_AS};
+use crate::domain::tools::text::abbreviate;
 use crate::error::{Error, Result};
-
-/// A record whose quotes are still open after this many bytes is rejected, because a closing quote must be missing.
-const MAX_RECORD_BYTES: usize = 256 * 1024 * 1024;
 
 /// A reader that skips empty lines.
 pub struct Records<R> {
     name: String,
     source: R,
+    /// The maximum size of a record in bytes, with its line end.
+    limit: usize,
     /// The line terminator: LF, or CR if the first CR is not followed by LF.
     end: u8,
     /// The record, with its line end.
@@ -24,8 +25,8 @@ pub struct Records<R> {
 }
 
 impl<R: BufRead> Records<R> {
-    /// `name` identifies the source in error messages.
-    pub fn new(name: &str, mut source: R) -> Result<Self> {
+    /// `name` identifies the source in error messages. A record of more than `limit` bytes is an error.
+    pub fn new(name: &str, mut source: R, limit: usize) -> Result<Self> {
         let head = source.fill_buf().map_err(|error| unreadable(name, error))?;
         let first =
             head.iter().position(|byte| matches!(byte, b'\r' | b'\n')).map_or(&[][..], |at| &head[at..]);
@@ -35,6 +36,7 @@ impl<R: BufRead> Records<R> {
         Ok(Self {
             name: name.to_owned(),
             source,
+            limit,
             end,
             bytes: Vec::new(),
             start: start as u64,
@@ -62,18 +64,20 @@ impl<R: BufRead> Records<R> {
             let mut quotes = 0;
             loop {
                 let from = self.bytes.len();
-                let read = self.source.read_until(self.end, &mut self.bytes);
+                let room = (self.limit + 1 - from) as u64;
+                let read = self.source.by_ref().take(room).read_until(self.end, &mut self.bytes);
                 if read.map_err(|error| unreadable(&self.name, error))? == 0 {
                     break;
+                }
+                if self.bytes.len() > self.limit {
+                    let what = if from == 0 { "the line" } else { "a quotation mark is missing, or the row" };
+                    return Err(self.refuse(None, &exceeded(what, self.limit)));
                 }
                 self.lines += 1;
                 quotes += quotes_in(&self.bytes[from..]);
                 // An odd count means that a quoted field continues on the next line. Escaped quotes come in pairs.
                 if quotes % 2 == 0 {
                     break;
-                }
-                if self.bytes.len() > MAX_RECORD_BYTES {
-                    return Err(self.refuse(None, "a quotation mark is missing"));
                 }
             }
             if self.bytes.is_empty() {
@@ -150,7 +154,7 @@ pub fn text(bytes: &[u8]) -> Result<&str, String> {
 /// Builds an error that points at a line and, optionally, a column.
 pub fn refuse(name: &str, line: u64, column: Option<&str>, why: &str) -> Error {
     let column = column.map(|column| format!(", column {column}")).unwrap_or_default();
-    Error::usage(format!("{name}, line {line}{column}: {why}"))
+    Error::usage(format!("{name}, line {line}{column}: {}", abbreviate(why)))
 }
 
 pub fn unreadable(name: &str, error: io::Error) -> Error {
@@ -162,10 +166,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_record_past_the_limit_is_refused_without_reading_on() {
+        let mut endless = Records::new("x", io::BufReader::new(b"abc\n".chain(io::repeat(b'a'))), 4).unwrap();
+        assert!(endless.next_line().unwrap());
+        assert!(endless.next_line().is_err());
+        assert_eq!((endless.line(), endless.record().len()), (2, 5));
+        assert!(Records::new("x", &b"\"a\nb\"\n"[..], 4).unwrap().next_record().is_err());
+    }
+
+    #[test]
     fn lines_end_as_unix_windows_and_old_programs_end_them() {
         for end in ["\n", "\r\n", "\r"] {
             let text = format!("\u{feff}a{end}{end} {end}\"b{end}c\"{end}d");
-            let mut records = Records::new("x", text.as_bytes()).unwrap();
+            let mut records = Records::new("x", text.as_bytes(), 100).unwrap();
             let mut read = Vec::new();
             while records.next_record().unwrap() {
                 let (start, length) = records.bytes();
@@ -180,7 +193,7 @@ mod tests {
 
     #[test]
     fn another_code_page_is_named_with_its_line() {
-        let mut records = Records::new("letters.csv", &b"a\nM\xfcller\n"[..]).unwrap();
+        let mut records = Records::new("letters.csv", &b"a\nM\xfcller\n"[..], 100).unwrap();
         assert!(records.next_line().unwrap() && records.next_line().unwrap());
         let message = records.refuse(None, &records.text().unwrap_err()).to_string();
         assert!(

@@ -4,7 +4,9 @@
 
 use std::io::BufRead;
 
+use super::limits::{COLUMNS, HEADING_BYTES, exceeded};
 use super::records::Records;
+use crate::domain::tools::text::abbreviate;
 use crate::error::Result;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,6 +52,9 @@ impl Heading {
             if !records.next_line()? {
                 break;
             }
+            if records.record().len() > HEADING_BYTES {
+                return Err(records.refuse(None, &exceeded("the heading", HEADING_BYTES)));
+            }
             let line = records.text().map_err(|why| records.refuse(None, &why))?;
             let Some(heading) = Self::best(line, wanted) else { continue };
             if heading.count(wanted) == wanted.len() {
@@ -72,11 +77,14 @@ impl Heading {
             wanted.iter().filter(|name| heading.place(name).is_none()).copied().collect();
         let why = format!("the heading has no column {}", missing.join(" and no column "));
         Err(super::records::refuse(records.name(), line, None, &why)
-            .hint(format!("its columns are: {}", heading.names.join(", "))))
+            .hint(format!("its columns are: {}", abbreviate(&heading.names.join(", ")))))
     }
 
     /// Parses a heading, and returns it with the index of the first of `columns` that it contains.
     pub fn naming(line: &str, columns: &[&str]) -> Option<(Self, usize)> {
+        if line.len() > HEADING_BYTES {
+            return None;
+        }
         let heading = Self::best(line, columns)?;
         let place = columns.iter().find_map(|name| heading.place(name))?;
         Some((heading, place))
@@ -156,6 +164,9 @@ pub fn same_name(one: &str, other: &str) -> bool {
 fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String> {
     let (mut fields, mut rest) = (Vec::new(), text);
     loop {
+        if fields.len() == COLUMNS {
+            return Err(format!("it has more than {COLUMNS} fields"));
+        }
         if separator.spaced {
             rest = rest.strip_prefix(' ').unwrap_or(rest);
         }
@@ -207,13 +218,23 @@ mod tests {
 
     fn read(text: &str, wanted: &[&str]) -> Result<(Heading, Vec<Row>), String> {
         let to_message = |error: crate::error::Error| error.to_string();
-        let mut records = Records::new("x.csv", text.as_bytes()).map_err(to_message)?;
+        let mut records = Records::new("x.csv", text.as_bytes(), 2 * HEADING_BYTES).map_err(to_message)?;
         let heading = Heading::find(&mut records, wanted).map_err(to_message)?;
         let mut rows = Vec::new();
         while records.next_record().map_err(to_message)? {
             rows.extend(heading.fields(records.text()?)?);
         }
         Ok((heading, rows))
+    }
+
+    #[test]
+    fn headings_and_columns_are_limited() {
+        let heading = |bytes: usize| format!("id,{}\n", "a".repeat(bytes - 4));
+        assert!(read(&heading(HEADING_BYTES), &["id"]).is_ok());
+        assert!(read(&heading(HEADING_BYTES + 1), &["id"]).is_err());
+        let row = |fields: usize| format!("id,a\n7{}\n", ",".repeat(fields - 1));
+        assert!(read(&row(COLUMNS), &["id"]).is_ok());
+        assert!(read(&row(COLUMNS + 1), &["id"]).is_err());
     }
 
     #[test]

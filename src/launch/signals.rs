@@ -3,6 +3,8 @@
 use tokio::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 
+use crate::input::blocking::stop_reading_on;
+
 /// Waits for Ctrl-C, SIGTERM, or the SIGHUP of a closed terminal or ssh session.
 ///
 /// If SIGHUP was ignored at startup it stays ignored, so that `nohup` works.
@@ -23,6 +25,7 @@ pub async fn asked_to_stop() {
 async fn received(kind: SignalKind) {
     match signal(kind) {
         Ok(mut signal) => {
+            stop_reading_on(kind.as_raw_value());
             signal.recv().await;
         }
         // Without a handler the signal ends the process by itself.

@@ -8,7 +8,8 @@ use crate::commands::{self, dlq, message};
 use crate::context::Context;
 use crate::domain::catalog::{self, is_change};
 use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::domain::printed::{self, command, quote};
+use crate::domain::printed::{self, command};
+use crate::domain::shell::quote_argument;
 use crate::error::{Error, ExitStatus, Result};
 use crate::fleet::Fleet;
 use crate::launch::Launch;
@@ -92,7 +93,7 @@ fn typed(argv: &[String], switches: &[&str]) -> Vec<String> {
     let is_actor = |at: usize| words[..at].last().is_some_and(|word| word == "--actor");
     let name = (0..words.len()).find(|&at| !is_actor(at) && cli.find_subcommand(&words[at]).is_some());
     words.rotate_left(name.unwrap_or(0));
-    words.iter().map(|word| quote(word)).collect()
+    words.iter().map(|word| quote_argument(word)).collect()
 }
 
 /// A command line without some `switches`, and without some `options` and their values.

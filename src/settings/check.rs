@@ -5,14 +5,16 @@ use std::path::Path;
 use super::connection_string::ConnectionString;
 use super::demo::is_demo;
 use super::env::Env;
-use super::file::{self, Configuration, config_path};
+use super::file::{self, Configuration, ProfileFile, config_path};
 use super::flags::SettingsFlags;
 use super::lookup::Lookup;
-use super::origin::Origin;
+use super::origin::{Origin, Sourced};
 use super::passfile::is_open_to_others;
 use super::problems::Problems;
-use super::resolve::{Settings, gather};
+use super::resolve::{Settings, connect_timeout_of, gather};
+use super::{input, target};
 use crate::error::Error;
+use crate::input::limits::{SETTINGS_BYTES, read_file};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Severity {
@@ -48,7 +50,7 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
     let mut of_file = Problems::default();
     findings.extend(check_file(env));
     if let Some(configuration) = file::load(env, &mut of_file) {
-        findings.extend(check_profiles(flags, &configuration));
+        findings.extend(check_profiles(flags, env, &configuration));
         findings.extend(check_invariants(&configuration));
     }
     // Report errors in the file even if this run would not need it.
@@ -115,7 +117,7 @@ fn check_file(env: &Env) -> Option<Finding> {
 fn is_exposed(path: &Path) -> bool {
     let open = std::fs::metadata(path).is_ok_and(|metadata| is_open_to_others(&metadata));
     // Scan words rather than keys, because a file that does not parse still exposes its passwords.
-    open && std::fs::read_to_string(path).is_ok_and(|text| {
+    open && read_file(path, SETTINGS_BYTES).is_ok_and(|text| {
         text.split(['"', '\'', '\n']).flat_map(|part| part.split(' ').chain([part])).any(holds_password)
     })
 }
@@ -146,8 +148,8 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
     findings
 }
 
-/// Checks the URL of every profile. It runs no `url_command`; resolving the settings does that for the active profile.
-fn check_profiles(flags: &SettingsFlags, configuration: &Configuration) -> Vec<Finding> {
+/// Checks every profile. It runs no `url_command`; resolving the settings does that for the active profile.
+fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuration) -> Vec<Finding> {
     let mut findings = Vec::new();
     let Some(shown) = configuration.shown.clone() else { return findings };
     let names: Vec<_> = configuration.profiles.keys().map(String::as_str).collect();
@@ -176,14 +178,32 @@ fn check_profiles(flags: &SettingsFlags, configuration: &Configuration) -> Vec<F
         }
     }
     for (name, profile) in &configuration.profiles {
-        let Some(url) = &profile.url else { continue };
         let origin = Origin::Profile { name: name.clone(), file: shown.clone() };
-        let mut problems = Problems::default();
-        if let Some(url) = problems.keep(ConnectionString::parse(url, &origin)) {
-            let url = super::Sourced::new(url, origin);
-            Lookup::without_service(Some(&url), &Env::empty()).refuse_unsupported(&mut problems);
+        for finding in profile_problems(profile, origin, env).into_all().iter().map(Finding::from_error) {
+            // A bad variable affects every profile.
+            if !findings.contains(&finding) {
+                findings.push(finding);
+            }
         }
-        findings.extend(problems.into_all().iter().map(Finding::from_error));
     }
     findings
+}
+
+/// The errors that a command would report if it used this profile.
+fn profile_problems(profile: &ProfileFile, origin: Origin, env: &Env) -> Problems {
+    let mut problems = Problems::default();
+    if let Some(schema) = &profile.schema {
+        problems.keep(input::refuse_bad_name("schema", schema, &origin));
+    }
+    if let Some(timeout) = profile.statement_timeout {
+        problems.keep(input::refuse_beyond_server(&Sourced::new(timeout, origin.clone())));
+    }
+    if let Some(url) = &profile.url
+        && let Some(url) = problems.keep(ConnectionString::parse(url, &origin))
+        && let Some(lookup) = problems.keep(Lookup::open(Some(&Sourced::new(url, origin)), env))
+    {
+        target::resolve(&lookup, env, &mut problems);
+        problems.keep(connect_timeout_of(&lookup));
+    }
+    problems
 }

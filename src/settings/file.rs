@@ -23,6 +23,7 @@ use super::problems::Problems;
 use super::retention::RetentionFile;
 use super::saga::{self, SagaFile};
 use crate::error::{Error, Result};
+use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
 
 /// Path of the configuration file: `WHIZBANG_CONFIG`, else `$XDG_CONFIG_HOME/whizbang/config.toml` (by
 /// default in `~/.config`). `None` where there is no home folder either.
@@ -161,7 +162,7 @@ fn load_from(
 }
 
 fn read(path: &Path, shown: &str) -> Result<Option<String>> {
-    match std::fs::read_to_string(path) {
+    match read_file(path, SETTINGS_BYTES) {
         Ok(text) => Ok(Some(text)),
         Err(cause) if matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),
         Err(cause) => Err(Error::config(format!("cannot read {shown}")).because(cause)),
@@ -196,7 +197,7 @@ fn parse<T: for<'de> Deserialize<'de>>(
         }
     };
     let sound = faults.is_empty();
-    for fault in faults {
+    for fault in faults.into_iter().take(REPORTED_MISTAKES) {
         let line = text.get(..fault.at).map_or(1, |before| before.matches('\n').count() + 1);
         problems.push(Error::config(format!("{shown}, line {line}: {}", fault.message)));
     }

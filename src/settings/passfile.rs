@@ -9,6 +9,7 @@ use super::lookup::Lookup;
 use super::mask::Secret;
 use super::origin::{Origin, Sourced};
 use super::servers::Host;
+use crate::input::limits::{SETTINGS_BYTES, read_bytes};
 
 /// What a line of the file must match.
 pub(super) struct Login<'a> {
@@ -38,7 +39,7 @@ pub(super) fn find(
         ));
         return None;
     }
-    let bytes = match std::fs::read(&path) {
+    let bytes = match std::fs::File::open(&path).and_then(|file| read_bytes(file, SETTINGS_BYTES)) {
         Ok(bytes) => bytes,
         Err(cause) => {
             notes.push(format!("the password file {shown} is ignored: {cause}"));

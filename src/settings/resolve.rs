@@ -177,6 +177,21 @@ fn invariants(
     Sourced::new(holding, shown.map_or(Origin::Default, Origin::File))
 }
 
+/// Reads libpq's `connect_timeout`.
+pub(super) fn connect_timeout_of(lookup: &Lookup<'_>) -> Result<Sourced<Duration>> {
+    let Some(given) = lookup.value("connect_timeout") else {
+        return Ok(Sourced::default(CONNECT_TIMEOUT));
+    };
+    match given.value.trim().parse::<i64>() {
+        // libpq would wait forever here. We always use a timeout.
+        Ok(seconds) if seconds <= 0 => Ok(Sourced::default(CONNECT_TIMEOUT)),
+        Ok(seconds) => Ok(Sourced::new(Duration::from_secs(seconds.unsigned_abs()), given.origin)),
+        Err(_) => {
+            Err(Error::config(format!("connect_timeout from {} is not a number of seconds", given.origin)))
+        }
+    }
+}
+
 struct Inputs<'a> {
     flags: &'a SettingsFlags,
     env: &'a Env,
@@ -285,21 +300,7 @@ impl Inputs<'_> {
     fn connect_timeout(&self) -> Result<Sourced<Duration>> {
         let own =
             self.duration("--connect-timeout", self.flags.connect_timeout, "WHIZBANG_CONNECT_TIMEOUT")?;
-        if let Some(own) = own {
-            return Ok(own);
-        }
-        let Some(given) = self.lookup.value("connect_timeout") else {
-            return Ok(Sourced::default(CONNECT_TIMEOUT));
-        };
-        match given.value.trim().parse::<i64>() {
-            // libpq would wait forever here. We always use a timeout.
-            Ok(seconds) if seconds <= 0 => Ok(Sourced::default(CONNECT_TIMEOUT)),
-            Ok(seconds) => Ok(Sourced::new(Duration::from_secs(seconds.unsigned_abs()), given.origin)),
-            Err(_) => Err(Error::config(format!(
-                "connect_timeout from {} is not a number of seconds",
-                given.origin
-            ))),
-        }
+        own.map_or_else(|| connect_timeout_of(&self.lookup), Ok)
     }
 
     fn schemas(&self) -> Result<Sourced<Scope>> {

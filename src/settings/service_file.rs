@@ -7,6 +7,7 @@ use super::env::Env;
 use super::origin::{Origin, Sourced};
 use super::parameters;
 use crate::error::{Error, Result};
+use crate::input::limits::{SETTINGS_BYTES, read_file};
 
 /// Where the system-wide file is unless `PGSYSCONFDIR` is set: Debian packages, PGDG packages, source builds.
 const SYSTEM_FOLDERS: [&str; 3] = ["/etc/postgresql-common", "/etc/sysconfig/pgsql", "/usr/local/pgsql/etc"];
@@ -20,7 +21,7 @@ pub(super) fn read(
     let files = files(file, env);
     for path in &files {
         let shown = env.display(path);
-        let text = match std::fs::read_to_string(path) {
+        let text = match read_file(path, SETTINGS_BYTES) {
             Ok(text) => text,
             Err(cause) if cause.kind() == std::io::ErrorKind::NotFound => continue,
             Err(cause) => return Err(Error::config(format!("cannot read {shown}")).because(cause)),

@@ -8,6 +8,7 @@ use super::lookup::Lookup;
 use super::origin::{Origin, Sourced};
 use super::problems::Problems;
 use crate::error::{Error, Result};
+use crate::input::limits::{CERTIFICATE_BYTES, read_bytes};
 
 /// `sslmode`, with libpq's meanings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -178,7 +179,10 @@ fn half_pair(given: &str, missing: &str, origin: &Origin) -> Error {
 }
 
 fn refuse_other_than(what: &str, mark: &str, path: &Path, origin: &Origin) -> Result<()> {
-    let text = std::fs::read(path).unwrap_or_default();
+    let text =
+        std::fs::File::open(path).and_then(|file| read_bytes(file, CERTIFICATE_BYTES)).map_err(|cause| {
+            Error::config(format!("cannot read the file {} from {origin}", path.display())).because(cause)
+        })?;
     let text = String::from_utf8_lossy(&text);
     if text.contains(mark) && !text.contains("ENCRYPTED") {
         return Ok(());

@@ -1,4 +1,6 @@
 //! Writes output files atomically, without overwriting one by accident.
+//!
+//! Symbolic links are followed. Pipes, devices and folders are refused, because they can't be replaced atomically.
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufWriter, Write};
@@ -21,6 +23,7 @@ impl Destination {
         if !force && path.symlink_metadata().is_ok() {
             return Err(taken(path));
         }
+        let path = &regular_file(path)?;
         let mut name = path.file_name().unwrap_or_default().to_owned();
         name.push(format!(".{}.partial", std::process::id()));
         let temporary = path.with_file_name(name);
@@ -77,6 +80,24 @@ impl Drop for Destination {
             // Best effort. A leftover file has only the temporary name.
             let _ = fs::remove_file(&self.temporary);
         }
+    }
+}
+
+/// The path of the file to write, after following links. The file need not exist yet.
+fn regular_file(path: &Path) -> Result<PathBuf> {
+    // This also fails on a loop of links, and on a link that the system forbids us to follow.
+    match path.metadata() {
+        Ok(found) if found.is_file() => return path.canonicalize().map_err(|error| failure(path, error)),
+        Ok(_) => {
+            return Err(failure(path, io::Error::other("it is not a regular file"))
+                .hint("name a regular file, or redirect standard output to write to a pipe or device"));
+        }
+        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
+        Err(error) => return Err(failure(path, error)),
+    }
+    match path.read_link() {
+        Ok(target) => regular_file(&path.parent().unwrap_or(path).join(target)),
+        Err(_) => Ok(path.to_owned()),
     }
 }
 

@@ -19,7 +19,7 @@ on_every_era!(
     a_second_import_changes_nothing,
     what_would_be_overwritten_is_refused,
     an_invalid_line_stops_the_import_before_any_change,
-    a_row_that_does_not_fit_the_table_fails_alone,
+    a_value_that_does_not_fit_its_column_stops_the_whole_import,
     a_dry_run_imports_nothing,
     a_file_that_is_edited_after_the_question_is_not_imported,
     many_come_in_chunk_by_chunk_as_one_operation,
@@ -209,17 +209,24 @@ async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
         .expect_status(2);
 }
 
-async fn a_row_that_does_not_fit_the_table_fails_alone(db: TestDatabase) {
+async fn a_value_that_does_not_fit_its_column_stops_the_whole_import(db: TestDatabase) {
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
     clear(&db).await;
-    let bad =
-        with(&with(&line, "dead_letter_id", &json!(Uuid::now_v7())), "attempts_when_dlq", &json!("many"));
-    let output = import(&db, &format!("{bad}{line}"), &["--yes"]).expect_status(3).json();
-    assert_eq!(output["data"][0]["code"], "malformed");
-    assert_eq!(output["data"][0]["message"], "line 1, column attempts_when_dlq: 'many' is no whole number");
-    assert_eq!(output["data"][1]["result"], "done");
-    assert_eq!((&output["summary"]["done"], &output["summary"]["failed"]), (&json!(1), &json!(1)));
+    for (column, value) in [
+        ("attempts_when_dlq", json!("many")),
+        ("failure_reason", json!(1_u64 << 40)),
+        ("source_id", json!("x")),
+        ("dead_lettered_at", json!("2026-02-30T00:00:00Z")),
+        ("retried_on_generations", json!(7)),
+        ("envelope", json!({"a": "\0"})),
+    ] {
+        let bad = with(&with(&line, "dead_letter_id", &json!(Uuid::now_v7())), column, &value);
+        let output = import(&db, &format!("{line}{bad}"), &["--yes", "--chunk", "1"]).expect_status(2);
+        assert!(output.stderr.contains("line 2"), "{}", output.stderr);
+        assert!(output.stderr.contains(&format!("column {column}")), "{}", output.stderr);
+    }
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
 }
 
 async fn a_dry_run_imports_nothing(db: TestDatabase) {

@@ -24,9 +24,6 @@ use crate::store::service::rerun::of_exported;
 use crate::store::service::writes::imports;
 use crate::store::{AuditedTx, ReadTx};
 
-/// A batch of lines for the server ends with the line that reaches this many bytes.
-const BATCH_BYTES: usize = 8 * 1024 * 1024;
-
 pub async fn scan(context: &mut Context<'_>, name: &str, file: File) -> Result<(ImportFile, Vec<Uuid>)> {
     let columns = context.store.read(async |tx| dead_letter_copies::columns(tx).await).await?;
     let progress = context.console.progress("reading dead letters", None);
@@ -81,23 +78,6 @@ pub struct Importing {
 }
 
 impl Importing {
-    /// Splits the ids into batches whose lines fit in memory together.
-    fn portions<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
-        let (mut portions, mut from, mut bytes) = (Vec::new(), 0, 0);
-        for (position, id) in ids.iter().enumerate() {
-            bytes += self.lines.length(*id);
-            if bytes >= BATCH_BYTES || position + 1 == ids.len() {
-                portions.push(&ids[from..=position]);
-                (from, bytes) = (position + 1, 0);
-            }
-        }
-        portions
-    }
-
-    fn read(&self, ids: &[Uuid]) -> Result<Vec<String>> {
-        ids.iter().map(|id| self.lines.line(*id)).collect()
-    }
-
     /// Checks the dead letters that the service would recover by itself. Those of purged streams are never imported.
     async fn check_rerun(&self, tx: &mut ReadTx<'_>, planned: &mut [Planned<Arrival>]) -> Result<()> {
         rerun::refuse_purged(tx, planned).await?;
@@ -108,7 +88,7 @@ impl Importing {
         if ids.is_empty() {
             return Ok(());
         }
-        let evidence = of_exported(tx, self.read(&ids)?).await?;
+        let evidence = of_exported(tx, self.lines.lines(&ids)?).await?;
         for item in planned {
             let known = evidence.get(&item.named);
             item.objections.extend(known.into_iter().flat_map(|known| objections(known, Route::Recovery)));
@@ -120,7 +100,7 @@ impl Importing {
         let arrival = match arrival {
             Ok(arrival) => arrival,
             Err(why) => {
-                let mut item = Planned::unknown(id, self.lines.misfit(id, why));
+                let mut item = Planned::unknown(id, format!("line {}: {why}", self.lines.line_number(id)));
                 item.objections.iter_mut().for_each(|objection| objection.code = "malformed");
                 return item;
             }
@@ -184,8 +164,8 @@ impl Verb for Importing {
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Arrival>>> {
         let mut planned = Vec::with_capacity(ids.len());
-        for portion in self.portions(ids) {
-            let arrivals = dead_letter_copies::arrivals(tx, &self.read(portion)?).await?;
+        for portion in self.lines.portions(ids) {
+            let arrivals = dead_letter_copies::arrivals(tx, &self.lines.lines(portion)?).await?;
             let mut items: Vec<_> =
                 portion.iter().zip(arrivals).map(|(id, arrival)| self.judge(*id, arrival)).collect();
             self.check_rerun(tx, &mut items).await?;
@@ -206,8 +186,8 @@ impl Verb for Importing {
     ) -> Result<Vec<Outcome>> {
         let ids: Vec<Uuid> = items.iter().map(|(_, item)| item.named).collect();
         let mut came = BTreeMap::new();
-        for portion in self.portions(&ids) {
-            let lines = self.read(portion)?;
+        for portion in self.lines.portions(&ids) {
+            let lines = self.lines.lines(portion)?;
             let of_portion = items.iter().filter(|(_, item)| portion.contains(&item.named));
             let arrivals: Vec<&Arrival> = of_portion.filter_map(|(_, item)| item.facts.as_ref()).collect();
             let (hold, entry) = (!self.as_they_were, self.author.entry());

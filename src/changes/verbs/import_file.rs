@@ -8,15 +8,17 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::{self, File, OpenOptions};
 use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
-use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::io::{self, BufReader, Read, Seek, SeekFrom, Write};
 
-use serde_json::Value;
 use serde_json::value::RawValue;
 use sha2::{Digest, Sha256};
 use uuid::Uuid;
 
 use super::import_csv::CsvColumns;
+use crate::domain::tools::text::abbreviate;
 use crate::error::{Error, ExitStatus, Result};
+use crate::input::blocking::interruptible;
+use crate::input::limits::{MESSAGE_BYTES, exceeded};
 use crate::input::records::{Records, unreadable};
 use crate::input::times;
 use crate::input::unicode::{Encoding, utf8};
@@ -25,15 +27,15 @@ use crate::ui::{Console, Progress};
 
 const BUFFER_BYTES: usize = 256 * 1024;
 /// The scan yields this often, so that Ctrl-C is noticed.
-const LINES_PER_YIELD: usize = 1_000;
+const BYTES_PER_YIELD: u64 = 256 * 1024;
+/// A batch of lines for the server ends with the line that reaches this many bytes.
+const BATCH_BYTES: usize = 8 * 1024 * 1024;
 /// How many bad lines an error lists.
 const MAX_LISTED_ERRORS: usize = 5;
 
 /// A file with one dead letter on each line, indexed by their unique ids.
 pub struct ImportFile {
     file: RefCell<File>,
-    /// The columns of wh_dead_letters.
-    known: Vec<ColumnName>,
     /// Set if the file is CSV.
     columns: Option<CsvColumns>,
     /// Sorted by id.
@@ -70,6 +72,37 @@ impl fmt::Display for LineError {
     }
 }
 
+/// Counts the bad lines of a file, and describes the first few.
+#[derive(Default)]
+pub(super) struct BadLines {
+    count: u64,
+    listed: Vec<String>,
+}
+
+impl BadLines {
+    pub(super) fn add(&mut self, line: u64, error: LineError) {
+        self.count += 1;
+        if self.lists_more() {
+            self.listed.push(abbreviate(&format!("line {line}{error}")).into_owned());
+        }
+    }
+
+    pub(super) fn lists_more(&self) -> bool {
+        self.listed.len() < MAX_LISTED_ERRORS
+    }
+
+    /// Fails if there are any.
+    pub(super) fn refuse(self, name: &str) -> Result<()> {
+        let lines = match self.count {
+            0 => return Ok(()),
+            1 => "an invalid line".to_owned(),
+            count => format!("at least {count} invalid lines"),
+        };
+        let error = Error::usage(format!("{} has {lines}; nothing was changed", display_name(name)));
+        Err(self.listed.into_iter().fold(error, Error::hint))
+    }
+}
+
 struct LinePosition {
     id: Uuid,
     start: u64,
@@ -85,6 +118,10 @@ fn checksum(bytes: &[u8]) -> u64 {
 
 /// Opens a file, or standard input for `-`. Input that is not seekable or not UTF-8 is copied to a temporary file.
 pub fn open(name: &str, console: &mut Console) -> Result<File> {
+    interruptible(|| open_seekable(name, console))
+}
+
+fn open_seekable(name: &str, console: &mut Console) -> Result<File> {
     let failure = |error: io::Error| unreadable(display_name(name), error);
     let mut file = match name {
         "-" => temporary_copy(console.stdin()),
@@ -96,7 +133,7 @@ pub fn open(name: &str, console: &mut Console) -> Result<File> {
     }
     .map_err(failure)?;
     let mut head = Vec::new();
-    let read = file.by_ref().take(4).read_to_end(&mut head).and_then(|_| file.rewind());
+    let read = (&file).take(4).read_to_end(&mut head).and_then(|_| file.rewind());
     read.map_err(failure)?;
     match Encoding::of(&head) {
         Ok(Encoding::Utf8) => Ok(file),
@@ -118,9 +155,19 @@ fn temporary_copy(source: &mut dyn Read) -> io::Result<File> {
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
     let mut file = options.open(&path)?;
     fs::remove_file(&path)?;
-    io::copy(source, &mut file)?;
-    file.rewind()?;
-    Ok(file)
+    // Input without line ends must not fill the disk. UTF-16 takes twice the space.
+    let (mut chunk, mut line_bytes) = (vec![0; BUFFER_BYTES], 0);
+    while line_bytes <= 2 * MESSAGE_BYTES {
+        let read = match source.read(&mut chunk) {
+            Ok(0) => return file.rewind().map(|()| file),
+            Ok(read) => &chunk[..read],
+            Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
+            Err(error) => return Err(error),
+        };
+        file.write_all(read)?;
+        line_bytes = if read.contains(&b'\n') || read.contains(&b'\r') { 0 } else { line_bytes + read.len() };
+    }
+    Err(io::Error::other(exceeded("a line", MESSAGE_BYTES)))
 }
 
 struct HashingReader<'f> {
@@ -148,9 +195,10 @@ impl ImportFile {
     ) -> Result<(Self, Vec<Uuid>)> {
         let name = display_name(name);
         let (mut ids, mut places, mut wrong, mut content) =
-            (Vec::new(), Vec::new(), Vec::new(), Sha256::new());
+            (Vec::new(), Vec::new(), BadLines::default(), Sha256::new());
+        let mut yielded_at = 0;
         let source = HashingReader { file: &file, content: &mut content };
-        let mut records = Records::new(name, BufReader::with_capacity(BUFFER_BYTES, source))?;
+        let mut records = Records::new(name, BufReader::with_capacity(BUFFER_BYTES, source), MESSAGE_BYTES)?;
         let columns = match records.first_sign()? {
             Some(b'{') | None => None,
             Some(b'[') => {
@@ -185,31 +233,25 @@ impl ImportFile {
                         checksum: checksum(records.record()),
                     });
                 }
-                Err(why) => wrong.push(format!("line {line}{why}")),
+                Err(why) => wrong.add(line, why),
             }
-            if (ids.len() + wrong.len()) % LINES_PER_YIELD == 0 {
+            if start - yielded_at >= BYTES_PER_YIELD {
+                yielded_at = start;
                 progress.set(ids.len() as u64);
                 tokio::task::yield_now().await;
             }
         }
         drop(records);
         places.sort_by_key(|place| place.id);
-        let twice = places.windows(2).filter(|pair| pair[0].id == pair[1].id);
-        wrong.extend(twice.map(|pair| {
-            format!("line {}: dead letter {} is in line {} already", pair[1].line, pair[0].id, pair[0].line)
-        }));
-        if wrong.is_empty() {
-            let digest = content.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
-            return Ok((Self { file: RefCell::new(file), known, columns, places, digest }, ids));
+        for pair in places.windows(2).filter(|pair| pair[0].id == pair[1].id) {
+            wrong.add(
+                pair[1].line,
+                format!("dead letter {} is in line {} already", pair[0].id, pair[0].line).into(),
+            );
         }
-        let count = wrong.len();
-        let listed = wrong.iter().take(MAX_LISTED_ERRORS);
-        Err(listed.fold(
-            Error::usage(format!(
-                "{name}: {count} lines are no dead letters of an export; nothing was changed"
-            )),
-            |error, why| error.hint(why.clone()),
-        ))
+        wrong.refuse(name)?;
+        let digest = content.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
+        Ok((Self { file: RefCell::new(file), columns, places, digest }, ids))
     }
 
     pub(super) fn digest(&self) -> &str {
@@ -217,10 +259,9 @@ impl ImportFile {
     }
 
     /// Reads the line of a dead letter as JSON. Fails if it is no longer what the scan found.
-    pub(super) fn line(&self, id: Uuid) -> Result<String> {
+    fn line(&self, id: Uuid) -> Result<String> {
         let changed = || Error::new(ExitStatus::Failed, "the file changed while it was read");
-        let place = self.places.binary_search_by_key(&id, |place| place.id).map_err(|_| changed())?;
-        let LinePosition { start, length, checksum: scanned, .. } = self.places[place];
+        let &LinePosition { start, length, checksum: scanned, .. } = self.place(id).ok_or_else(changed)?;
         let mut bytes = vec![0; length];
         let mut file = self.file.borrow_mut();
         file.seek(SeekFrom::Start(start))
@@ -235,40 +276,35 @@ impl ImportFile {
         }
     }
 
-    /// Describes a dead letter that the table rejected, with its line and, if possible, the column.
-    pub(super) fn misfit(&self, id: Uuid, why: String) -> String {
-        let wrong =
-            self.line(id).ok().and_then(|line| invalid_integer(&line, &self.known)).unwrap_or(why.into());
-        let place = self.places.binary_search_by_key(&id, |place| place.id);
-        format!("line {}{wrong}", place.map_or(0, |place| self.places[place].line))
+    pub(super) fn lines(&self, ids: &[Uuid]) -> Result<Vec<String>> {
+        ids.iter().map(|id| self.line(*id)).collect()
     }
 
-    /// The length of the line with this id, in bytes.
-    pub(super) fn length(&self, id: Uuid) -> usize {
-        let place = self.places.binary_search_by_key(&id, |place| place.id);
-        place.map_or(0, |place| self.places[place].length)
+    /// Splits the ids into batches whose lines fit in memory together.
+    pub(super) fn portions<'i>(&self, ids: &'i [Uuid]) -> Vec<&'i [Uuid]> {
+        let (mut portions, mut from, mut bytes) = (Vec::new(), 0, 0);
+        for (position, id) in ids.iter().enumerate() {
+            bytes += self.place(*id).map_or(0, |place| place.length);
+            if bytes >= BATCH_BYTES || position + 1 == ids.len() {
+                portions.push(&ids[from..=position]);
+                (from, bytes) = (position + 1, 0);
+            }
+        }
+        portions
     }
-}
 
-/// Finds the first integer column whose value is not an integer.
-fn invalid_integer(line: &str, columns: &[ColumnName]) -> Option<LineError> {
-    let fields: BTreeMap<String, Value> = serde_json::from_str(line).ok()?;
-    columns.iter().filter(|column| column.is_number).find_map(|column| {
-        let text = match fields.get(&column.name)? {
-            Value::Null => return None,
-            Value::String(text) => text.clone(),
-            value => value.to_string(),
-        };
-        text.trim()
-            .parse::<i64>()
-            .err()
-            .map(|_| LineError::with(&column.name, format!("'{text}' is no whole number")))
-    })
+    pub(super) fn line_number(&self, id: Uuid) -> u64 {
+        self.place(id).map_or(0, |place| place.line)
+    }
+
+    fn place(&self, id: Uuid) -> Option<&LinePosition> {
+        self.places.binary_search_by_key(&id, |place| place.id).ok().map(|at| &self.places[at])
+    }
 }
 
 /// Builds the error for a line whose columns do not match the table.
 fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
-    Error::schema(format!("{name}, line {line}: {why}; nothing was changed"))
+    Error::schema(format!("{name}, line {line}: {}; nothing was changed", abbreviate(why)))
         .hint("an import goes into a service of the export's era or a later one")
 }
 

@@ -10,6 +10,7 @@ pub mod give_up;
 pub mod handover;
 pub mod hold;
 pub mod import;
+pub mod import_check;
 mod import_csv;
 pub mod import_file;
 pub mod note;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{Measure, Probe, Reading, ServiceCache, counted, of_sagas};
+use crate::domain::printed::quote;
 use crate::error::Result;
 use crate::store::ReadTx;
 
@@ -27,7 +28,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         Some(_) if all > 1 && sagas.listed == all => "saga list --standing compensation-failed".to_owned(),
         // Ids are arbitrary text, and this command gets pasted into a shell.
         Some((saga, id)) if id.chars().all(|c| c.is_ascii_alphanumeric() || c == '-') => {
-            format!("saga show {id} --saga {saga}")
+            format!("saga show {} --saga {}", quote(id), quote(saga))
         }
         Some(_) => "finding list --state open".to_owned(),
     };

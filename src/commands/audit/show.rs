@@ -13,7 +13,7 @@ use crate::commands::payload::Payload;
 use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::order::TimeOrder;
-use crate::domain::printed::command;
+use crate::domain::printed::{command, quote};
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, status_of_shown};
@@ -238,7 +238,7 @@ fn command_line(argv: &[String]) -> String {
         .iter()
         .map(|word| match word.as_str() {
             word if !word.is_empty() && word.chars().all(plain) => word.to_owned(),
-            word => format!("'{}'", word.replace('\'', r"'\''")),
+            word => quote(word),
         })
         .collect();
     quoted.join(" ")

@@ -22,6 +22,7 @@ use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::NamedIds;
 use crate::flags::reason::ChangeFlags;
+use crate::input::limits::{MESSAGE_BYTES, read_file, read_text};
 use crate::store::ReadTx;
 use crate::store::service::writes::edits;
 use crate::ui::{self, Draft};
@@ -117,13 +118,11 @@ impl Edit {
     fn new_body(&self, context: &mut Context<'_>, old: &str) -> Result<Value> {
         if let Some(file) = &self.body {
             let text = if file == "-" {
-                let mut text = String::new();
-                context.console.stdin().read_to_string(&mut text).map_err(|error| {
+                read_text(context.console.stdin(), MESSAGE_BYTES).map_err(|error| {
                     Error::usage("the body on standard input cannot be read").because(error)
-                })?;
-                text
+                })?
             } else {
-                std::fs::read_to_string(file).map_err(|error| {
+                read_file(file, MESSAGE_BYTES).map_err(|error| {
                     Error::usage(format!("the file of --body cannot be read: {file}")).because(error)
                 })?
             };

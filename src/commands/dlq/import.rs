@@ -6,6 +6,7 @@ use serde_json::json;
 use crate::changes::bulk::BulkFlags;
 use crate::changes::verbs::disposition::Author;
 use crate::changes::verbs::import::{Importing, scan};
+use crate::changes::verbs::import_check::check_values;
 use crate::changes::verbs::import_file;
 use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::{self, Chosen};
@@ -59,6 +60,7 @@ impl Import {
                 ),
             ));
         }
+        check_values(context, &self.file, &lines, &ids).await?;
         let verb = Importing {
             lines,
             name: absolute_path(self.file),

@@ -9,6 +9,8 @@ use uuid::Uuid;
 
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
+use crate::input::limits::{MESSAGE_BYTES, read_file};
+use crate::ui::Destination;
 
 /// Adds `found` to the file, and returns whether any of them was new.
 ///
@@ -28,26 +30,25 @@ pub fn any_new(file: &Path, found: &[Uuid], all: bool) -> Result<bool> {
 }
 
 fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
-    match fs::read_to_string(file) {
-        Ok(text) => {
-            let ids = text.lines().map(|line| parse_uuid(line).map_err(io::Error::other));
-            ids.collect()
+    match fs::metadata(file) {
+        Ok(found) if found.is_file() => {
+            let text = read_file(file, MESSAGE_BYTES)?;
+            text.lines().map(|line| parse_uuid(line).map_err(io::Error::other)).collect()
         }
+        Ok(_) => Err(io::Error::other("it is not a regular file")),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(BTreeSet::new()),
         Err(error) => Err(error),
     }
 }
 
 /// Replaces the file atomically, so a run that is killed leaves it unchanged.
-fn write(file: &Path, ids: &BTreeSet<Uuid>) -> io::Result<()> {
-    let mut temporary = file.as_os_str().to_owned();
-    temporary.push(".new");
-    let lines: String = ids.iter().map(|id| format!("{id}\n")).collect();
-    fs::write(&temporary, lines)?;
-    fs::rename(&temporary, file)
+fn write(file: &Path, ids: &BTreeSet<Uuid>) -> Result<()> {
+    let mut destination = Destination::create(file, true)?;
+    ids.iter().try_for_each(|id| destination.write(&format!("{id}\n")))?;
+    destination.finish()
 }
 
-fn file_error(what: &str, file: &Path, cause: io::Error) -> Error {
+fn file_error(what: &str, file: &Path, cause: impl Into<anyhow::Error>) -> Error {
     let message = format!("cannot {what} {}, where the reported dead letters are kept", file.display());
     Error::new(ExitStatus::Failed, message)
         .because(cause)
@@ -57,6 +58,18 @@ fn file_error(what: &str, file: &Path, cause: io::Error) -> Error {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_link_is_followed_and_a_pipe_is_refused() {
+        let folder = tempfile::tempdir().unwrap();
+        let [link, real, pipe] = ["link", "real", "pipe"].map(|name| folder.path().join(name));
+        std::os::unix::fs::symlink("real", &link).unwrap();
+        nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
+        let found = [Uuid::from_u128(1)];
+        assert!(any_new(&link, &found, true).unwrap());
+        assert!(link.is_symlink() && !any_new(&real, &found, true).unwrap());
+        assert!(any_new(&pipe, &found, true).is_err());
+    }
 
     #[test]
     fn each_dead_letter_is_new_once() {

@@ -10,7 +10,7 @@ use super::Limits;
 use crate::commands::invariant::check::violations;
 use crate::context::Context;
 use crate::domain::change::ItemResult;
-use crate::domain::invariant::{RepairPolicy, Violation};
+use crate::domain::invariant::{RepairPolicy, Severity, Violation};
 use crate::domain::saga::ledger::{self, Difference, Ledger};
 use crate::domain::saga::repair::{Next, ParticipantAnswer, Proposal, RecordedRepair};
 use crate::domain::saga::stuck::for_so_long;
@@ -30,6 +30,17 @@ pub struct Problem {
     /// `None` defers to the policies of the saga's other problems.
     pub policy: Option<RepairPolicy>,
     pub what: String,
+    urgency: Urgency,
+}
+
+/// The order in which `--limit` keeps cases.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Urgency {
+    /// A critical invariant is violated.
+    Critical,
+    /// Another invariant is violated, the ledger differs, or a repair can be resumed.
+    Inconsistent,
+    Late,
 }
 
 /// A saga and its problems.
@@ -79,6 +90,11 @@ impl Case {
         self.begun.as_ref().filter(|begun| matches!(begun.next(), Next::Ask | Next::Make))
     }
 
+    fn urgency(&self) -> Urgency {
+        let of_repair = self.resumable().map(|_| Urgency::Inconsistent);
+        self.problems.iter().map(|problem| problem.urgency).chain(of_repair).min().unwrap_or(Urgency::Late)
+    }
+
     fn propose(&self, definition: &Definition) -> Proposal {
         if let Some(begun) = &self.begun {
             let (repair, state, invariant) = (begun.repair, begun.state.name(), &begun.invariant);
@@ -107,7 +123,7 @@ impl Case {
 
 #[derive(Default)]
 pub(super) struct Reconciliation {
-    /// First the cases that are not overdue, then the overdue ones, the longest overdue first.
+    /// By urgency. Within one urgency, those that are not overdue come first, then the longest overdue.
     pub cases: Vec<Case>,
     /// Cases beyond the limit.
     pub left_out: u64,
@@ -229,7 +245,9 @@ pub(super) async fn find(
         let standing = case.saga.as_ref().map(|saga| definition.standing(saga));
         found.cases.push(Case { saga_id, standing, ..case });
     }
-    found.cases.sort_by_key(|case| (case.overdue.unwrap_or(Instant::NegInfinity), case.saga_id.clone()));
+    found.cases.sort_by_key(|case| {
+        (case.urgency(), case.overdue.unwrap_or(Instant::NegInfinity), case.saga_id.clone())
+    });
     found.left_out = found.cases.len().saturating_sub(limit) as u64;
     found.cases.truncate(limit);
     Ok(found)
@@ -250,9 +268,13 @@ async fn record_findings(
     let open =
         book::keep(context, definition, service, what, policy.unwrap_or(RepairPolicy::Human), violations)
             .await?;
+    let urgency = if what == PAST_DEADLINE { Urgency::Late } else { Urgency::Inconsistent };
     let with_problem = |violation: Violation| {
         let what_is_wrong = words.get(&violation.key).cloned().unwrap_or_default();
-        (violation, Problem { invariant: definition.own_invariant(what), policy, what: what_is_wrong })
+        (
+            violation,
+            Problem { invariant: definition.own_invariant(what), policy, what: what_is_wrong, urgency },
+        )
     };
     Ok(open.into_iter().map(with_problem).collect())
 }
@@ -268,10 +290,14 @@ async fn check_invariants(
     let invariants = context.settings.invariants.known("which invariants there are")?.value.clone();
     for invariant in invariants.iter().filter(|one| one.saga.as_ref() == Some(&definition.name)) {
         let (name, policy) = (&invariant.name, Some(invariant.repair));
+        let urgency = match invariant.severity {
+            Severity::Critical => Urgency::Critical,
+            Severity::Warning => Urgency::Inconsistent,
+        };
         match violations(context, invariant, service).await? {
             Ok(violations) => problems.extend(violations.into_iter().map(|violation| {
                 let what = format!("violates {name}");
-                (violation, Problem { invariant: name.clone(), policy, what })
+                (violation, Problem { invariant: name.clone(), policy, what, urgency })
             })),
             Err(error) => unchecked.push((name.clone(), error)),
         }

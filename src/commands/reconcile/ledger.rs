@@ -10,6 +10,7 @@ use crate::domain::saga::ledger::Ledger;
 use crate::domain::tools::time_input::parse_time;
 use crate::error::{Error, Result};
 use crate::input::amounts::{Column, DecimalMark, parse};
+use crate::input::limits::LEDGER_ROW_BYTES;
 use crate::input::records::{Records, refuse, unreadable};
 use crate::input::table::Heading;
 use crate::input::unicode::utf8;
@@ -59,7 +60,7 @@ impl LedgerFlags {
         }
         let name = path.display().to_string();
         let source = File::open(path).and_then(utf8).map_err(|error| unreadable(&name, error))?;
-        let mut records = Records::new(&name, source)?;
+        let mut records = Records::new(&name, source, LEDGER_ROW_BYTES)?;
         let named: Vec<&str> = [Some(&self.key), Some(&self.amount), self.currency.as_ref()]
             .into_iter()
             .flatten()

@@ -6,7 +6,7 @@ use super::Intent;
 use super::cases::{Case, Reconciliation};
 use crate::context::Context;
 use crate::domain::change::ItemResult;
-use crate::domain::printed::command;
+use crate::domain::printed::{command, quote};
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::Proposal;
 use crate::error::{ExitStatus, Result};
@@ -82,7 +82,7 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
     if human > 0 {
         context.console.note(&format!(
             "{human} sagas need a person; to see all open findings: {}",
-            command!("finding list --saga {name} --state open")
+            command!("finding list --saga {} --state open", quote(name))
         ));
     }
     for (count, what) in [

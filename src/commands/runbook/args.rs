@@ -10,10 +10,10 @@ use super::process::Launcher;
 use super::steps::Steps;
 use crate::commands::running_alone::AloneFlags;
 use crate::context::Context;
-use crate::domain::printed::quote;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
+use crate::domain::shell::quote_argument;
 use crate::domain::tools::duration;
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
@@ -65,8 +65,10 @@ impl RunbookArgs {
         let book = file::read(self.file(), program)?;
         console.note(&format!("runbook {} is right: {} steps", book.name, book.steps.len()));
         for (number, step) in (1..).zip(&book.steps) {
-            let words: Vec<String> =
-                redact_argv(&step.run, &Redactor::default()).iter().map(|word| quote(word)).collect();
+            let words: Vec<String> = redact_argv(&step.run, &Redactor::default())
+                .iter()
+                .map(|word| quote_argument(word))
+                .collect();
             console.note(&format!("  {number}. {}: whizbang {}", step.name, words.join(" ")));
         }
         console.note("`--dry-run` instead of `--check` shows what it would change now");

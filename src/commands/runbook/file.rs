@@ -11,9 +11,11 @@ use toml::Spanned;
 use crate::domain::catalog::is_change;
 use crate::domain::printed::command;
 use crate::domain::runbook::{Comparison, Condition, Runbook, Step, StepAccess};
+use crate::domain::tools::text::abbreviate;
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, Result};
 use crate::globals::{Globals, innermost_command};
+use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
 use crate::view::Format;
 
 /// The format description that `--help` shows, one key per line.
@@ -128,19 +130,21 @@ struct Mistake {
 /// Reads a runbook and validates all of it before anything runs.
 pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
     let shown = path.display();
-    let text = std::fs::read_to_string(path)
+    let text = read_file(path, SETTINGS_BYTES)
         .map_err(|cause| Error::config(format!("cannot read the runbook {shown}")).because(cause))?;
     let line_of = |at: usize| text[..at].matches('\n').count() + 1;
     let file: RunbookFile = toml::from_str(&text).map_err(|cause| {
         let line = line_of(cause.span().map_or(0, |span| span.start));
         let written = text.lines().nth(line - 1).unwrap_or_default();
-        Error::config(format!("the runbook {shown} is wrong in line {line}: {}", cause.message()))
-            .hint(suggest_fix(written))
+        Error::config(format!("the runbook {shown} is wrong in line {line}: {}", abbreviate(cause.message())))
+            .hint(abbreviate(&suggest_fix(written)))
     })?;
     let stem = || path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
     runbook(file, stem, &program).map_err(|all| {
-        let mut descriptions =
-            all.iter().map(|Mistake { at, what }| format!("line {}: {what}", line_of(*at)));
+        let mut descriptions = all
+            .iter()
+            .take(REPORTED_MISTAKES)
+            .map(|Mistake { at, what }| format!("line {}: {}", line_of(*at), abbreviate(what)));
         let first = Error::config(format!(
             "the runbook {shown} is wrong in {}",
             descriptions.next().unwrap_or_default()

@@ -8,7 +8,7 @@ use super::rules::limit_retry;
 use super::{Case, Judgement, Limits, TriedRule, Verdict};
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorSignature;
-use crate::domain::tools::glob::Glob;
+use crate::domain::tools::glob::{Glob, MAX_PATTERN_BYTES};
 
 /// A configured rule. Conditions without values are ignored.
 #[derive(Clone, Debug)]
@@ -78,6 +78,9 @@ impl ExceptionName {
     }
 }
 
+/// Matching time grows with the compiled size, and nested counts such as `(.{0,200}){0,200}` multiply that size.
+const MAX_COMPILED_BYTES: usize = 256 * 1024;
+
 /// A regular expression that always runs in linear time.
 #[derive(Clone, Debug)]
 pub struct Pattern(regex_lite::Regex);
@@ -86,7 +89,11 @@ impl FromStr for Pattern {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        regex_lite::Regex::new(text).map(Self).map_err(|error| format!("not a regular expression: {error}"))
+        if text.len() > MAX_PATTERN_BYTES {
+            return Err(format!("a pattern cannot be longer than {MAX_PATTERN_BYTES} bytes"));
+        }
+        let compiled = regex_lite::RegexBuilder::new(text).size_limit(MAX_COMPILED_BYTES).build();
+        compiled.map(Self).map_err(|error| format!("not a regular expression: {error}"))
     }
 }
 

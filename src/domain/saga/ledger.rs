@@ -27,7 +27,7 @@ pub enum Difference {
     Missing,
     /// The entry belongs to no saga.
     Orphan,
-    /// The total differs from the saga's, and there is more than one capture.
+    /// Several captures took more than the saga's amount.
     Double,
     /// The amount or the currency differs.
     AmountDiffers,
@@ -154,7 +154,7 @@ impl Ledger {
             }
             Some(changed_at) if changed_at > self.as_of => Difference::NotYetReported,
             _ if booked.sums.is_empty() => Difference::Missing,
-            _ if booked.captures > 1 => Difference::Double,
+            _ if booked.captures > 1 && booked.exceeds(saga) => Difference::Double,
             _ => Difference::AmountDiffers,
         };
         let expected = money(expected[0], saga.currency.as_deref());
@@ -177,6 +177,20 @@ impl Ledger {
 }
 
 impl ReportEntry {
+    /// Whether more than the saga's amount was taken. Money in another currency counts only on top of the full amount.
+    fn exceeds(&self, saga: &Saga) -> bool {
+        let amount = saga.amount.unwrap_or(Amount::ZERO);
+        let (mut own, mut has_other) = (Some(Amount::ZERO), false);
+        for (currency, sum) in &self.sums {
+            if currency_differs(currency, saga) {
+                has_other |= sum.is_none_or(Amount::is_positive);
+            } else {
+                own = own.zip(*sum).and_then(|(own, sum)| own.checked_add(sum));
+            }
+        }
+        own.is_none_or(|own| own.exceeds(amount) || has_other && own.is_as_much_as(amount))
+    }
+
     fn sentence(&self) -> String {
         let sum = |(currency, sum): (&Option<String>, &Option<Amount>)| match sum {
             Some(sum) => money(*sum, currency.as_deref()),
@@ -246,6 +260,10 @@ mod tests {
             (&[("12.50", "EUR"), ("12.50", "EUR"), ("-12.50", "EUR")], None),
             (&[], Some(Missing)),
             (&[("12.50", "EUR"), ("12.50", "EUR")], Some(Double)),
+            (&[("5", "EUR"), ("5", "EUR")], Some(AmountDiffers)),
+            (&[("5", "EUR"), ("7.50", "USD")], Some(AmountDiffers)),
+            (&[("12.50", "EUR"), ("12.50", "EUR"), ("-25", "EUR")], Some(AmountDiffers)),
+            (&[("10", "EUR"), ("10", "EUR")], Some(Double)),
             (&[("12.51", "EUR")], Some(AmountDiffers)),
             (&[("12.50", "USD")], Some(AmountDiffers)),
             (&[("12.50", "EUR"), ("1", "USD")], Some(Double)),

@@ -44,6 +44,11 @@ impl Amount {
         plain(self) == plain(other)
     }
 
+    /// Compares by value. Returns `false` if the difference overflows.
+    pub fn exceeds(self, other: Self) -> bool {
+        self.checked_add(Self { digits: -other.digits, ..other }).is_some_and(Self::is_positive)
+    }
+
     pub fn is_positive(self) -> bool {
         self.digits > 0
     }

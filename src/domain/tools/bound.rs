@@ -25,6 +25,11 @@ impl Bound {
         Ok(Self { text: text.trim().to_owned(), typed, at: OnceCell::new() })
     }
 
+    /// Fails if the bound is a local time such as `today 02:30` that a clock change skips.
+    pub fn unless_skipped(self, now: Instant) -> Result<Self, String> {
+        self.typed.refuse_skipped(now).map(|()| self)
+    }
+
     /// A bound that is resolved already.
     pub fn at(time: Instant) -> Self {
         Self { text: time.to_string(), typed: TypedTime::Ago(std::time::Duration::ZERO), at: time.into() }

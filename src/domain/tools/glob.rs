@@ -5,6 +5,9 @@
 use std::fmt;
 use std::str::FromStr;
 
+/// The maximum length of a glob or a regular expression.
+pub const MAX_PATTERN_BYTES: usize = 16 * 1024;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 enum Token {
     Literal(char),
@@ -23,6 +26,8 @@ pub struct Glob {
 pub enum InvalidGlob {
     #[error("an empty pattern matches nothing")]
     Empty,
+    #[error("a pattern cannot be longer than {MAX_PATTERN_BYTES} bytes")]
+    TooLong,
     /// PostgreSQL text cannot contain NUL.
     #[error("a pattern cannot hold a NUL character")]
     Nul,
@@ -104,6 +109,9 @@ impl FromStr for Glob {
         if source.is_empty() {
             return Err(InvalidGlob::Empty);
         }
+        if source.len() > MAX_PATTERN_BYTES {
+            return Err(InvalidGlob::TooLong);
+        }
         let mut tokens = Vec::with_capacity(source.len());
         let mut chars = source.chars();
         while let Some(c) = chars.next() {
@@ -138,6 +146,12 @@ mod tests {
 
     fn glob(text: &str) -> Glob {
         text.parse().unwrap()
+    }
+
+    #[test]
+    fn the_length_of_a_pattern_is_limited() {
+        assert!("a".repeat(MAX_PATTERN_BYTES).parse::<Glob>().is_ok());
+        assert_eq!("a".repeat(MAX_PATTERN_BYTES + 1).parse::<Glob>(), Err(InvalidGlob::TooLong));
     }
 
     #[test]

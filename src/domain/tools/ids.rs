@@ -2,7 +2,7 @@
 
 use uuid::{Uuid, Variant};
 
-use super::text::{escape_terminal, truncate_width};
+use super::text::{abbreviate, escape_terminal, truncate_width};
 
 /// A word that is not a UUID; the text shows the word, escaped and cut to a readable length.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -18,7 +18,7 @@ impl MalformedId {
 
 /// Reads a UUID in either case, with or without dashes, in braces, or with the prefix `urn:uuid:`.
 pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
-    let malformed = || MalformedId(truncate_width(&escape_terminal(word), 80).into_owned());
+    let malformed = || MalformedId(truncate_width(&escape_terminal(&abbreviate(word)), 80).into_owned());
     let mut text = word.trim();
     if let Some((prefix, rest)) = text.split_at_checked(9)
         && prefix.eq_ignore_ascii_case("urn:uuid:")

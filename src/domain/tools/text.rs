@@ -88,6 +88,17 @@ pub fn truncate_width(text: &str, max_width: usize) -> Cow<'_, str> {
     Cow::Owned(kept)
 }
 
+/// Replaces the middle of a long message with an ellipsis, for messages that quote input of any length.
+pub fn abbreviate(message: &str) -> Cow<'_, str> {
+    const BYTES_AT_EACH_END: usize = 300;
+    if message.len() <= 2 * BYTES_AT_EACH_END {
+        return Cow::Borrowed(message);
+    }
+    let head = &message[..message.floor_char_boundary(BYTES_AT_EACH_END)];
+    let tail = &message[message.ceil_char_boundary(message.len() - BYTES_AT_EACH_END)..];
+    Cow::Owned(format!("{head}{ELLIPSIS}{tail}"))
+}
+
 /// The first line that is not blank, without the space around it.
 pub fn first_line(text: &str) -> &str {
     text.split(['\n', '\r', '\u{85}', '\u{2028}', '\u{2029}'])

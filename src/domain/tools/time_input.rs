@@ -7,7 +7,8 @@ use std::str::FromStr;
 use std::time::Duration;
 
 use chrono::{
-    DateTime, Datelike, Days, Local, MappedLocalTime, NaiveDate, NaiveDateTime, NaiveTime, TimeZone,
+    DateTime, Datelike, Days, Local, MappedLocalTime, NaiveDate, NaiveDateTime, NaiveTime, TimeDelta,
+    TimeZone,
 };
 
 use super::instant::Instant;
@@ -19,6 +20,8 @@ const LAST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
 
 /// The hint for text that is not a time.
 const FORMS: &str = "write `22:00`, `yesterday` or `2026-12-22 22:00` in local time, `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
+
+const SKIPPED: &str = "this local time is skipped by a clock change; give another time, or add a UTC offset";
 
 /// Parses a past or future TIME: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or a local time such
 /// as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`.
@@ -82,13 +85,22 @@ impl TypedTime {
                     first.to_rfc3339(),
                     second.to_rfc3339()
                 )),
-                MappedLocalTime::None => Err("is skipped, for the clocks are put forward".to_owned()),
+                MappedLocalTime::None => Err(SKIPPED.to_owned()),
             };
         }
         let time = self.saturated(now);
         let fits = matches!(self, Self::At(_)) || (FIRST..=LAST).contains(&time);
         // A saturated time must not reach the database.
         if fits { Ok(time) } else { Err("too far away; years are 0000 to 9999".to_owned()) }
+    }
+
+    /// Fails if this is a local time that a clock change skips.
+    pub fn refuse_skipped(self, now: Instant) -> Result<(), String> {
+        let Self::Local(day, time) = self else { return Ok(()) };
+        match on_day(day, time, now).map(|local| Local.from_local_datetime(&local)) {
+            Some(MappedLocalTime::None) => Err(SKIPPED.to_owned()),
+            _ => Ok(()),
+        }
     }
 
     /// Like [`at`](Self::at), but clamps to the supported range.
@@ -110,14 +122,14 @@ impl TypedTime {
             Self::At(time) => time,
             Self::Ahead(duration) => now.saturating_add(duration),
             Self::Ago(duration) => now.saturating_sub(duration),
-            // When clocks go back, an hour occurs twice and the first is used. A time that is skipped when they go
-            // forward is read as UTC.
+            // When clocks go back, an hour occurs twice and the first is used. A skipped time gets here only if
+            // the server and this machine disagree about the date. It then means the first minute after the gap.
             Self::Local(day, time) => {
                 let local = on_day(day, time, now).unwrap_or_default();
-                let moment = Local.from_local_datetime(&local).earliest();
-                Instant::from_unix_micros(
-                    moment.map_or(local.and_utc().timestamp_micros(), |time| time.timestamp_micros()),
-                )
+                let mut later =
+                    (0..=24 * 60).filter_map(|minutes| local.checked_add_signed(TimeDelta::minutes(minutes)));
+                let moment = later.find_map(|local| Local.from_local_datetime(&local).earliest());
+                moment.map_or(now, |time| Instant::from_unix_micros(time.timestamp_micros()))
             }
         }
     }

@@ -11,7 +11,7 @@ use super::task::{By, Task};
 use crate::changes::new_request;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
-use crate::domain::printed::command;
+use crate::domain::printed::{command, quote};
 use crate::domain::saga::repair::{Key, ParticipantAnswer, Repair, Result as Judged, State};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ActionReason;
@@ -119,7 +119,7 @@ fn sentence(task: &Task<'_>, judged: &Judged) -> String {
     let list = |names: &[String]| if names.is_empty() { "nothing".to_owned() } else { names.join(", ") };
     let (undone, remains) = (list(&judged.undone), list(&judged.remains));
     let why = judged.why.as_deref().unwrap_or_default();
-    let saga_id = &task.saga.saga_id;
+    let saga_id = quote(&task.saga.saga_id);
     match (judged.state, task.repair) {
         (State::Done, Repair::Compensate) => format!("compensated; the probes confirm it: {undone}"),
         (State::Done, Repair::Complete) => format!("completed; the probes confirm it: {undone}"),

@@ -51,6 +51,27 @@ fn every_fault_of_the_file_is_found() {
 }
 
 #[test]
+fn every_value_of_an_inactive_profile_is_checked() {
+    for keys in [
+        "url = 'Host=db;Port=99999;Database=orders'",
+        "url = 'postgres://db?sslmode=requires'",
+        "url = 'postgres://db?connect_timeout=soon'",
+        "url = 'postgres://db?target_session_attrs=best'",
+        "url = 'postgres://db?sslrootcert=missing.crt'",
+        "url_command = 'false'\nschema = ''",
+        "url_command = 'false'\nstatement_timeout = '30days'",
+    ] {
+        let home = tempfile::tempdir().unwrap();
+        let text =
+            format!("default_profile = 'a'\n[profile.a]\nurl = 'postgres://db'\n[profile.other]\n{keys}\n");
+        write(&home.path().join(".config/whizbang/config.toml"), &text);
+        let findings = check(&SettingsFlags::default(), &surroundings(home.path()));
+        let errors = messages(&findings, Severity::Error);
+        assert!(errors.len() == 1 && errors[0].contains("profile other"), "{keys}: {errors:?}");
+    }
+}
+
+#[test]
 fn profiles_that_are_not_in_use_are_checked_too() {
     let home = tempfile::tempdir().unwrap();
     let text = "default_profile = 'a'\n[profile.a]\nurl = 'postgres://ann@db'\n[profile.b]\nurl = 'mysql://ann:s3cret@db'\n\

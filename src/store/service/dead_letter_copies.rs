@@ -23,6 +23,10 @@ queries! {
         SELECT count(*) AS count FROM passing AS d WHERE $18::uuid[] IS NULL OR d.dead_letter_id = ANY ($18)"],
         needs: ["wh_dead_letters"];
 
+    // Fails if the table cannot store a value of the JSON object $1.
+    PARSE = ["SELECT count(to_jsonb(r)) AS count FROM json_populate_record(NULL::wh_dead_letters, $1::text::json) AS r"],
+        needs: ["wh_dead_letters"];
+
     EXPORT = [PASSING, sql!("service/dead_letters/export.sql")], needs: ["wh_dead_letters"];
     EXPORT_CSV = [PASSING, sql!("service/dead_letters/export_csv.sql")], needs: ["wh_dead_letters"];
     pub(in crate::store) IMPORT_LOOK = [sql!("service/dead_letters/import_look.sql")],
@@ -89,7 +93,6 @@ pub struct ColumnName {
     pub is_text: bool,
     /// Whether it holds times with their offset.
     pub is_time: bool,
-    pub is_number: bool,
 }
 
 pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<ColumnName>> {
@@ -238,15 +241,30 @@ pub async fn arrivals(
     Ok(each)
 }
 
-/// Returns `None` if the server cannot parse one of the lines.
+/// Whether the table can store the values of a JSON object, which may have any of its columns.
+pub async fn fits(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
+    let parse = async |tx: &mut ReadTx<'_>| -> Result<Count> {
+        tx.row("check a value", statement(PARSE).bind(values)).await
+    };
+    Ok(unless_invalid(tx, parse).await?.is_some())
+}
+
 async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
-    let doing = "compare with what is there";
-    tx.control(doing, "SAVEPOINT lines").await?;
     let look = statement(IMPORT_LOOK).bind(lines.to_vec());
-    match tx.rows(doing, look).await {
-        Ok(arrivals) => {
+    unless_invalid(tx, async |tx| tx.rows("compare with what is there", look).await).await
+}
+
+/// Returns `None` if the server cannot parse the input of `read`. The transaction stays usable.
+async fn unless_invalid<T>(
+    tx: &mut ReadTx<'_>,
+    read: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
+) -> Result<Option<T>> {
+    let doing = "check the dead letters";
+    tx.control(doing, "SAVEPOINT lines").await?;
+    match read(tx).await {
+        Ok(found) => {
             tx.control(doing, "RELEASE SAVEPOINT lines").await?;
-            Ok(Some(arrivals))
+            Ok(Some(found))
         }
         Err(error) if error.status() == ExitStatus::Failed => {
             tx.control(doing, "ROLLBACK TO SAVEPOINT lines; RELEASE SAVEPOINT lines").await?;

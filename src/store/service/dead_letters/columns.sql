@@ -1,9 +1,8 @@
 -- Lists the table's columns in order: whether each is required, whether an export writes it as JSON even in a text
--- field, and whether it holds text, times or numbers.
+-- field, and whether it holds text or times.
 SELECT a.attname::text AS name, a.attnotnull AS required,
        t.typcategory = 'A' OR t.oid = ANY ('{json,jsonb}'::regtype[]) AS is_json,
-       t.typcategory = 'S' AS is_text, t.oid = 'timestamptz'::regtype AS is_time,
-       t.typcategory = 'N' AS is_number
+       t.typcategory = 'S' AS is_text, t.oid = 'timestamptz'::regtype AS is_time
 FROM pg_attribute AS a
 JOIN pg_type AS t ON t.oid = a.atttypid
 WHERE a.attrelid = 'wh_dead_letters'::regclass AND a.attnum > 0 AND NOT a.attisdropped

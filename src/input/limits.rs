@@ -1,0 +1,70 @@
+//! Size limits of input. They are far above real use, so a wrong file is refused before it fills the memory.
+//!
+//! `docs/configuration.md` lists them.
+
+use std::fs::File;
+use std::io::{self, Read};
+use std::path::Path;
+
+use super::blocking::interruptible;
+
+const MIB: usize = 1024 * 1024;
+
+/// A line that may hold a whole dead letter or list of ids, and a message body. Brokers allow up to 100 MB.
+pub const MESSAGE_BYTES: usize = 128 * MIB;
+/// All of standard input, where it has to be kept for several databases.
+pub const SHARED_INPUT_BYTES: usize = 1024 * MIB;
+/// A row of a payment provider's report.
+pub const LEDGER_ROW_BYTES: usize = MIB;
+/// The heading of a table.
+pub const HEADING_BYTES: usize = 64 * 1024;
+/// The columns of a table. A spreadsheet has no more.
+pub const COLUMNS: usize = 16_384;
+/// The entries of an id list that are not ids.
+pub const MALFORMED_IDS: usize = 100_000;
+/// The configuration, a runbook, a password file or a connection service file.
+pub const SETTINGS_BYTES: usize = MIB;
+/// A file of certificates, or a private key.
+pub const CERTIFICATE_BYTES: usize = 16 * MIB;
+/// How many mistakes in one TOML file are reported.
+pub const REPORTED_MISTAKES: usize = 100;
+
+/// Says that `what` exceeds a limit in bytes.
+pub fn exceeded(what: &str, limit: usize) -> String {
+    let size = if limit >= MIB { format!("{} MiB", limit / MIB) } else { format!("{} KiB", limit / 1024) };
+    format!("{what} exceeds the limit of {size}")
+}
+
+/// Reads all of `source`, or fails as soon as it exceeds `limit` bytes.
+pub fn read_bytes(source: impl Read, limit: usize) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    interruptible(|| source.take(limit as u64 + 1).read_to_end(&mut bytes))?;
+    if bytes.len() > limit {
+        return Err(io::Error::new(io::ErrorKind::FileTooLarge, exceeded("its size", limit)));
+    }
+    Ok(bytes)
+}
+
+/// Like [`read_bytes`], for UTF-8 text.
+pub fn read_text(source: impl Read, limit: usize) -> io::Result<String> {
+    String::from_utf8(read_bytes(source, limit)?)
+        .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.utf8_error()))
+}
+
+/// Like [`read_text`], for a file.
+pub fn read_file(path: impl AsRef<Path>, limit: usize) -> io::Result<String> {
+    // Opening a named pipe waits for its writer.
+    read_text(interruptible(|| File::open(path))?, limit)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn reading_stops_just_past_the_limit() {
+        assert_eq!(read_text(&b"abcd"[..], 4).unwrap(), "abcd");
+        assert_eq!(read_text(&b"abcde"[..], 4).unwrap_err().kind(), io::ErrorKind::FileTooLarge);
+        assert_eq!(read_bytes(io::repeat(b'a'), 4).unwrap_err().kind(), io::ErrorKind::FileTooLarge);
+    }
+}

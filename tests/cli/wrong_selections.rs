@@ -1,0 +1,67 @@
+//! Times, limits and suggested commands select the rows that the operator meant.
+
+use chrono::{Datelike, Timelike, Utc};
+
+use crate::saga::rows;
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+
+#[tokio::test]
+async fn a_time_that_a_clock_change_skips_is_refused() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox()).await;
+    // It is about noon in this zone, and its clocks went forward today at 02:00.
+    let now = Utc::now();
+    let (offset, day) = (i64::from(now.hour()) - 12, now.ordinal0());
+    let zone = format!("AAA{offset}BBB,{day}/2,{}/2", (day + 100) % 365);
+    for (time, status) in [("today 02:30", 2), ("02:30", 2), ("today 03:30", 0), ("yesterday 02:30", 0)] {
+        for command in [&["dlq", "hold", "--dry-run", "--newer-than"][..], &["audit", "list", "--since"]] {
+            Whizbang::new(&db).env("TZ", &zone).args(command).args([time]).run().expect_status(status);
+        }
+    }
+}
+
+#[tokio::test]
+async fn reconcile_keeps_violations_before_sagas_that_are_only_late() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let config = r#"
+        [saga.order]
+        query = """SELECT saga_id, 'PAYING' AS state, now() - age::interval AS started_at
+                   FROM (VALUES ('late', '9 h'), ('odd', '5 h'), ('paid', '2 h')) AS v (saga_id, age)"""
+        terminal = ["DONE"]
+        sla = "30m"
+
+        [[invariant]]
+        name = "captured-for-nothing"
+        query = "SELECT 'paid' AS saga_id"
+        severity = "critical"
+        saga = "order"
+
+        [[invariant]]
+        name = "looks-odd"
+        query = "SELECT 'odd' AS saga_id"
+        severity = "warning"
+        saga = "order"
+    "#;
+    let args = ["reconcile", "order", "--limit", "2", "-o", "json"];
+    let output = Whizbang::new(&db).config(config).args(args).run().expect_status(0);
+    let kept: Vec<_> = rows(&output).iter().map(|row| row["saga_id"].clone()).collect();
+    assert_eq!(kept, ["paid", "odd"]);
+}
+
+#[tokio::test]
+async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(DeadLetter::outbox().error("other")).await;
+    for value in ["-1 left", "a\tb", "c\nd's \\ é", "e --reason f"] {
+        let id = db.insert(DeadLetter::outbox().error(&format!("failed: {value}"))).await;
+        let groups = Whizbang::new(&db).args(["dlq", "groups", &format!("--error-contains={value}")]).run();
+        let suggested = groups.stderr.lines().find_map(|line| line.split_once("whizbang dlq list "));
+        let (_, flags) = suggested.unwrap_or_else(|| panic!("{groups:?}"));
+        let script = format!("exec \"$0\" dlq list -o ids {flags}");
+        let pasted = Whizbang::new(&db).through(["bash", "-c", &script]).run().expect_status(0);
+        assert_eq!(pasted.stdout.trim(), id.to_string(), "{flags}");
+    }
+}
