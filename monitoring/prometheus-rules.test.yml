@@ -120,3 +120,72 @@ tests:
             exp_annotations:
               summary: There are no metrics of any service
               description: whizbang metrics
+
+  - name: critical checks alert until they are acknowledged
+    interval: 1m
+    input_series:
+      - series: 'whizbang_check_state{database="shop", service="orders", check="blocked-streams"}'
+        values: '2x60'
+      - series: 'whizbang_stalled_streams{database="shop", service="orders", table="outbox"}'
+        values: '1x60'
+      - series: 'whizbang_check_acknowledged{database="shop", service="orders", check="blocked-streams"}'
+        values: '0x19 1x40'
+      - series: 'whizbang_check_state{database="shop", service="orders", check="instances"}'
+        values: '2x60'
+      - series: 'whizbang_check_value{database="shop", service="orders", check="instances", measure="instances"}'
+        values: '2x39 0x20'
+    alert_rule_test:
+      - eval_time: 10m
+        alertname: WhizbangCheckCritical
+        exp_alerts:
+          - exp_labels: {severity: critical, database: shop, service: orders, check: blocked-streams}
+            exp_annotations:
+              summary: 'The check blocked-streams of orders on shop is critical'
+              description: whizbang check blocked-streams --schema orders
+          - exp_labels: {severity: critical, database: shop, service: orders, check: instances}
+            exp_annotations:
+              summary: 'The check instances of orders on shop is critical'
+              description: whizbang check instances --schema orders
+      - eval_time: 30m
+        alertname: WhizbangCheckCritical
+        exp_alerts:
+          - exp_labels: {severity: critical, database: shop, service: orders, check: instances}
+            exp_annotations:
+              summary: 'The check instances of orders on shop is critical'
+              description: whizbang check instances --schema orders
+      - eval_time: 30m
+        alertname: WhizbangStreamsStuck
+      # WhizbangNoInstance reports this.
+      - eval_time: 50m
+        alertname: WhizbangCheckCritical
+
+  - name: a database or check that can't be read alerts
+    interval: 1m
+    input_series:
+      - series: 'whizbang_up{profile="billing"}'
+        values: '0x30'
+      - series: 'whizbang_up{database="shop"}'
+        values: '1x20 0x10'
+      - series: 'whizbang_check_state{database="shop", service="orders", check="dead-letters"}'
+        values: '3x30'
+      - series: 'whizbang_check_state{database="shop", service="orders", check="poison"}'
+        values: '3x30'
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: WhizbangDown
+        exp_alerts:
+          - exp_labels: {severity: critical, profile: billing}
+            exp_annotations:
+              summary: 'whizbang cannot read billing'
+              description: whizbang doctor --profile billing
+          - exp_labels: {severity: critical, database: shop}
+            exp_annotations:
+              summary: 'whizbang cannot read shop'
+              description: whizbang doctor
+      - eval_time: 20m
+        alertname: WhizbangChecksUnknown
+        exp_alerts:
+          - exp_labels: {severity: warning, database: shop, service: orders}
+            exp_annotations:
+              summary: 'Checks of orders on shop without a result: 2'
+              description: whizbang check --schema orders

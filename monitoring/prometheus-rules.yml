@@ -1,10 +1,13 @@
 # Alerts on the output of `whizbang metrics`. The limits are those of `whizbang check`; adjust them to your service.
 # An alert's summary gives the size of the problem, and its description is the command to run.
+# An alert is silent while its check is acknowledged with `whizbang check --ack`.
 groups:
   - name: whizbang
     rules:
       - alert: WhizbangStreamsStuck
-        expr: sum without (table) (whizbang_stalled_streams) > 0
+        expr: |
+          sum without (table) (whizbang_stalled_streams) > 0
+            unless on (job, instance, profile, database, service) whizbang_check_acknowledged{check="blocked-streams"} == 1
         for: 5m
         labels:
           severity: warning
@@ -13,7 +16,9 @@ groups:
           description: whizbang stream blocked --stalled --schema {{ $labels.service }}
 
       - alert: WhizbangDeadLettersUndecided
-        expr: whizbang_check_value{check="dead-letters", measure="dead-letters"} > 0
+        expr: |
+          whizbang_check_value{check="dead-letters", measure="dead-letters"} > 0
+            unless on (job, instance, profile, database, service) whizbang_check_acknowledged{check="dead-letters"} == 1
         for: 15m
         labels:
           severity: warning
@@ -22,7 +27,9 @@ groups:
           description: whizbang dlq groups --status undecided --schema {{ $labels.service }}
 
       - alert: WhizbangManyDeadLettersUndecided
-        expr: whizbang_check_value{check="dead-letters", measure="dead-letters"} > 100
+        expr: |
+          whizbang_check_value{check="dead-letters", measure="dead-letters"} > 100
+            unless on (job, instance, profile, database, service) whizbang_check_acknowledged{check="dead-letters"} == 1
         for: 5m
         labels:
           severity: critical
@@ -36,6 +43,7 @@ groups:
           sum without (table, state) (whizbang_work_rows{state=~"waiting|leased|retrying"})
             - sum without (table, state) (whizbang_work_rows{state=~"waiting|leased|retrying"} offset 30m)
             > 1000
+            unless on (job, instance, profile, database, service) whizbang_check_acknowledged{check="backlog"} == 1
         for: 15m
         labels:
           severity: warning
@@ -44,7 +52,9 @@ groups:
           description: whizbang overview --schema {{ $labels.service }}
 
       - alert: WhizbangOldestMessageWaits
-        expr: max without (table) (whizbang_oldest_waiting_row_age_seconds) > 1800
+        expr: |
+          max without (table) (whizbang_oldest_waiting_row_age_seconds) > 1800
+            unless on (job, instance, profile, database, service) whizbang_check_acknowledged{check="oldest"} == 1
         for: 5m
         labels:
           severity: critical
@@ -53,7 +63,9 @@ groups:
           description: whizbang overview --schema {{ $labels.service }}
 
       - alert: WhizbangCompensationFailed
-        expr: whizbang_check_value{check="compensation-failed", measure="compensation-failed"} > 0
+        expr: |
+          whizbang_check_value{check="compensation-failed", measure="compensation-failed"} > 0
+            unless on (job, instance, profile, database, service) whizbang_check_acknowledged{check="compensation-failed"} == 1
         labels:
           severity: critical
         annotations:
@@ -61,7 +73,9 @@ groups:
           description: whizbang saga list --standing compensation-failed --schema {{ $labels.service }}
 
       - alert: WhizbangNoInstance
-        expr: whizbang_instances{state="live"} < 1
+        expr: |
+          whizbang_instances{state="live"} < 1
+            unless on (job, instance, profile, database, service) whizbang_check_acknowledged{check="instances"} == 1
         for: 2m
         labels:
           severity: critical
@@ -69,16 +83,37 @@ groups:
           summary: 'Instances of {{ $labels.service }} on {{ $labels.database }} that are alive: {{ printf "%.0f" $value }}'
           description: whizbang overview --schema {{ $labels.service }}
 
-      # Other critical results of `whizbang check`: the record of changes, invariants, and rows parked for too long.
+      # Every critical result of `whizbang check` that no alert above reports as critical.
       - alert: WhizbangCheckCritical
         expr: |
-          whizbang_check_state{check!~"dead-letters|oldest|blocked-streams|compensation-failed|instances"} == 2
+          whizbang_check_state{check!~"dead-letters|oldest|compensation-failed"} == 2
+            unless whizbang_check_acknowledged == 1
+            unless ignoring (measure) whizbang_check_value{measure="instances"} == 0
         for: 5m
         labels:
           severity: critical
         annotations:
           summary: 'The check {{ $labels.check }} of {{ $labels.service }} on {{ $labels.database }} is critical'
           description: whizbang check {{ $labels.check }} --schema {{ $labels.service }}
+
+      # A check that can't see may be hiding something critical.
+      - alert: WhizbangChecksUnknown
+        expr: count without (check) (whizbang_check_state == 3 unless whizbang_check_acknowledged == 1)
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'Checks of {{ $labels.service }} on {{ $labels.database }} without a result: {{ printf "%.0f" $value }}'
+          description: whizbang check --schema {{ $labels.service }}
+
+      - alert: WhizbangDown
+        expr: whizbang_up == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: 'whizbang cannot read {{ or $labels.profile $labels.database }}'
+          description: whizbang doctor{{ with $labels.profile }} --profile {{ . }}{{ end }}
 
       # A failed run leaves the metrics file unchanged, so the alerts above would rely on old data.
       - alert: WhizbangMetricsOld
