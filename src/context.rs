@@ -99,10 +99,14 @@ impl Context<'_> {
         Ok(Actor { name, os_user, host, within, environment: self.settings.environment_name() })
     }
 
-    /// Warns if the result may be incomplete because of unknown schema objects or missing grants. `doctor` has the
-    /// details.
+    /// Warns if the result may be incomplete because of a standby, unknown schema objects or missing grants.
+    /// `doctor` has the details.
     pub fn warn_of_schema(&mut self) {
         let doctor = command!("doctor");
+        if self.store.is_on_standby() {
+            self.console
+                .warn("this server is a standby: results may lag, and instances that seem gone may be alive");
+        }
         if !self.store.unknown().is_empty() {
             self.console
                 .warn(&format!("the schema has objects that this version doesn't know; see {doctor}"));
@@ -114,11 +118,14 @@ impl Context<'_> {
     }
 }
 
-/// Adds to a summary which parts of very large tables were not read, if any.
+/// Adds to a summary which parts of very large tables were not read, and whether rows may be hidden.
 pub fn with_left_out(mut summary: Summary, store: &Store) -> Summary {
     let left_out = store.left_out();
     if !left_out.is_empty() {
         summary.insert("left_out".to_owned(), left_out.into());
+    }
+    if store.has_partial_view() {
+        summary.insert("partial_view".to_owned(), true.into());
     }
     summary
 }

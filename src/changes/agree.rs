@@ -49,11 +49,7 @@ pub(super) fn agree(
             } else {
                 ui::confirm(&question)?
             };
-            if yes {
-                Ok(true)
-            } else {
-                Err(Error::new(ExitStatus::Declined, "declined; nothing was changed"))
-            }
+            if yes { Ok(true) } else { Err(crate::ui::declined()) }
         }
     }
 }

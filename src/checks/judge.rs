@@ -169,6 +169,12 @@ impl Finding {
         self.command = "check --thorough".to_owned();
     }
 
+    /// Makes the result UNKNOWN. The numbers stay, because they describe what is visible.
+    pub fn withdraw(&mut self, why: &str) {
+        (self.state, self.need, self.acknowledged) = (State::Unknown, None, None);
+        (self.message, self.command) = (why.to_owned(), "doctor".to_owned());
+    }
+
     /// The state that counts toward the overall result. An acknowledged check counts as OK.
     pub fn counts_as(&self) -> State {
         if self.acknowledged.is_some() { State::Ok } else { self.state }

@@ -6,7 +6,7 @@ use std::collections::VecDeque;
 
 use super::cache::{CheckOptions, ServiceCache};
 use super::judge::{Finding, ThresholdOverrides};
-use super::probes::{PROBES, Probe};
+use super::probes::{PROBES, Probe, standby};
 use crate::domain::check::State;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
@@ -47,6 +47,10 @@ pub async fn run_checks(
             remaining: probes.iter().copied().collect(),
             finished: false,
         };
+        // No result from a standby can be trusted without knowing its lag.
+        if tx.capabilities().standby && probes.iter().all(|probe| probe.name != standby::PROBE.name) {
+            round.remaining.push_front(&standby::PROBE);
+        }
         for part in [Part::Outbox, Part::DeadLetters] {
             if probes.iter().any(|probe| probe.part() == Some(part)) && parts::narrow(tx, part).await {
                 round.cache.parts.push(part);
@@ -100,6 +104,25 @@ impl Round {
             // If the acknowledgements cannot be read, nothing is silenced.
             if let Ok(known) = checks::acknowledged(tx).await {
                 self.findings.iter_mut().for_each(|finding| finding.apply_acknowledgement(&known, tx.now()));
+            }
+        }
+        self.withdraw_unfounded(tx);
+    }
+
+    /// Turns results into UNKNOWN if the session can't see enough to support them.
+    fn withdraw_unfounded(&mut self, tx: &ReadTx<'_>) {
+        let seen = tx.capabilities();
+        let is_lag = |finding: &Finding| finding.name == standby::PROBE.name;
+        let out_of_date = self.findings.iter().any(|finding| is_lag(finding) && finding.state != State::Ok);
+        for finding in self.findings.iter_mut().filter(|finding| !is_lag(finding) && finding.failed.is_none())
+        {
+            let is_calm = finding.counts_as() == State::Ok;
+            if is_calm && seen.partial_view {
+                finding.withdraw("row-level security may hide rows from this role");
+            } else if is_calm && out_of_date {
+                finding.withdraw("the standby may be out of date");
+            } else if !is_calm && seen.standby && finding.name == "roles" {
+                finding.withdraw("a standby can't see which instances hold a role");
             }
         }
     }

@@ -58,12 +58,19 @@ impl Metrics {
     /// unchanged.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let file = self.destination(context.console)?;
-        let (exposition, status) = self.collect(context).await?;
+        let (mut exposition, status) = match self.collect(context).await {
+            Ok((exposition, status)) => (exposition, Ok(status)),
+            Err(error) => (Exposition::of(FAMILIES), Err(error)),
+        };
+        let up = matches!(status, Ok(ExitStatus::Ok));
+        let mut liveness = Exposition::of(FAMILIES);
+        liveness.count("whizbang_up", &[("database", &context.settings.target.database.value)], up.into());
+        exposition.append(&liveness);
         // Keep the old file. Its age reveals the problem, whereas missing metrics would go unnoticed.
-        if file.is_none() || status == ExitStatus::Ok {
+        if file.is_none() || up {
             write(context.console, file, &exposition)?;
         }
-        Ok(status)
+        status
     }
 
     /// One database must not silence the others, so the file is always written, and `whizbang_up` tells who is missing.
@@ -110,7 +117,8 @@ impl Metrics {
         let mut labels = Vec::from_iter(context.fleet_member().map(|profile| ("profile", profile)));
         labels.push(("database", &context.settings.target.database.value));
         let mut exposition = Exposition::of(FAMILIES).labelled(&labels);
-        services.iter().for_each(|metrics| metrics.expose(&mut exposition));
+        let partial_view = context.store.has_partial_view();
+        services.iter().for_each(|metrics| metrics.expose(&mut exposition, partial_view));
         exposition.comments.extend(depth::warning(context));
         for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
             context.console.warn(&format!("left out: {}", error.with_causes()));
@@ -155,7 +163,7 @@ fn write(console: &mut Console, file: Option<Destination>, exposition: &Expositi
 }
 
 impl ServiceMetrics {
-    fn expose(&self, out: &mut Exposition) {
+    fn expose(&self, out: &mut Exposition, partial_view: bool) {
         let vitals = &self.vitals;
         let service = ("service", vitals.service.as_str());
         if let Some(micros) = vitals.now.unix_micros() {
@@ -172,6 +180,8 @@ impl ServiceMetrics {
                 State::Unknown => 3,
             };
             out.count("whizbang_check_state", &[service, ("check", finding.name)], state);
+            let acknowledged = finding.acknowledged.is_some().into();
+            out.count("whizbang_check_acknowledged", &[service, ("check", finding.name)], acknowledged);
             for measured in &finding.measured {
                 if let Some(value) = measured.value.number().filter(|_| !finding.partial) {
                     let labels = [service, ("check", finding.name), ("measure", measured.label.as_str())];
@@ -179,7 +189,7 @@ impl ServiceMetrics {
                 }
             }
         }
-        if !vitals.parts.is_empty() {
+        if partial_view || !vitals.parts.is_empty() {
             out.count("whizbang_partial", &[service], 1);
         }
         if let Some(totals) = &vitals.dead_letters {
@@ -272,14 +282,18 @@ fn expose_operations(out: &mut Exposition, service: (&'static str, &str), operat
     let mut open = 0;
     let mut ended: BTreeMap<(&str, &str), i64> = BTreeMap::new();
     let mut items: BTreeMap<(&str, &str), i64> = BTreeMap::new();
+    // Prometheus sees no increase in a counter that first appears with a value above 0.
+    for action in Action::ALL.iter().map(|action| action.name()).chain([OTHER]) {
+        ended.extend(ENDED.map(|state| ((action, state), 0)));
+        items.extend(RESULTS.map(|result| ((action, result), 0)));
+    }
     for one in operations {
         let action = known(&one.action).unwrap_or(OTHER);
         match ENDED.iter().find(|state| **state == one.state) {
             None => open += one.operations,
             Some(state) => {
                 *ended.entry((action, state)).or_default() += one.operations;
-                for (result, count) in [("done", one.done), ("skipped", one.skipped), ("failed", one.failed)]
-                {
+                for (result, count) in RESULTS.into_iter().zip([one.done, one.skipped, one.failed]) {
                     *items.entry((action, result)).or_default() += count;
                 }
             }
@@ -308,6 +322,8 @@ const OTHER: &str = "other";
 
 const ENDED: [&str; 4] = ["settled", "refused", "failed", "cancelled"];
 
+const RESULTS: [&str; 3] = ["done", "skipped", "failed"];
+
 const STATUSES: [RecoveryStatus; 5] = [
     RecoveryStatus::PENDING,
     RecoveryStatus::RECOVERING,
@@ -327,13 +343,17 @@ const STATES: [(WorkState, &str); 6] = [
 
 /// All metrics, in output order.
 static FAMILIES: &[Family] = &[
-    Family::gauge("whizbang_partial", "With --quick: 1 if the counts of the service are lower bounds."),
-    Family::gauge("whizbang_up", "With --fleet: 1 if the database of the profile answered in full, else 0."),
+    Family::gauge(
+        "whizbang_partial",
+        "With --quick or --partial-view: 1 if the counts of the service are lower bounds.",
+    ),
+    Family::gauge("whizbang_up", "1 if the database answered in full, else 0."),
     Family::gauge("whizbang_collected_timestamp_seconds", "When this was read, by the clock of the server."),
     Family::gauge(
         "whizbang_check_state",
         "How each check of `whizbang check` stands by its default ranges: 0 ok, 1 warning, 2 critical, 3 unknown.",
     ),
+    Family::gauge("whizbang_check_acknowledged", "1 while an acknowledgement silences the check, else 0."),
     Family::gauge(
         "whizbang_check_value",
         "What each check measured, in the unit and by the name that `whizbang check` gives it.",

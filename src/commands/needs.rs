@@ -7,7 +7,8 @@ use crate::error::ExitStatus;
 use crate::view::{Column, Field, Rows};
 
 /// The checks, most urgent first.
-const URGENCY: [&str; 19] = [
+const URGENCY: [&str; 20] = [
+    "standby",
     "instances",
     "partition-map",
     "roles",

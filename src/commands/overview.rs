@@ -93,8 +93,8 @@ fn report(context: &mut Context<'_>, services: &[Vitals]) -> Result<()> {
 }
 
 fn verdict(service: &Vitals) -> Option<String> {
-    let standstill =
-        service.circumstances.as_ref().map_or(Some("the instances are unknown"), Circumstances::standstill);
+    let circumstances = service.instances().and(service.circumstances.as_ref());
+    let standstill = circumstances.map_or(Some("the instances are unknown"), Circumstances::standstill);
     Some(service.survey()?.sentence(standstill, SurveyScope::All))
 }
 

@@ -79,6 +79,7 @@ impl Vitals {
         };
         let live = circumstances.instances.iter().filter(|instance| instance.live).count();
         let why = match (circumstances.standstill(), live) {
+            (_, 0) if self.standby().is_some() => return,
             (Some(standstill), _) => standstill.to_owned(),
             _ if self.lanes().iter().any(is_behind) => {
                 "another message of their stream is in the way".to_owned()
@@ -153,12 +154,18 @@ impl Vitals {
         self.circumstances.as_ref()?.instances.iter().map(|instance| instance.last_heartbeat_at).max()
     }
 
-    /// Counts the registered instances as `(live, gone)`.
+    /// The result of the `standby` check, or `None` on a primary.
+    pub fn standby(&self) -> Option<&Finding> {
+        self.findings.iter().find(|finding| finding.name == "standby")
+    }
+
+    /// Counts the registered instances as `(live, gone)`. A standby can't tell whether a silent instance is gone.
     pub fn instances(&self) -> Option<(i64, i64)> {
         let instances = &self.circumstances.as_ref()?.instances;
         let live = instances.iter().filter(|instance| instance.live).count();
         let count = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
-        Some((count(live), count(instances.len() - live)))
+        let gone = instances.len() - live;
+        (gone == 0 || self.standby().is_none()).then(|| (count(live), count(gone)))
     }
 
     /// The exit code of the first error in any of these services, or success.

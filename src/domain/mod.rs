@@ -37,6 +37,7 @@ pub mod scope;
 pub mod shell;
 pub mod signature;
 pub mod sought;
+pub mod standby;
 pub mod status;
 pub mod tables;
 pub mod tools;

@@ -58,6 +58,7 @@ pub struct Connection {
     /// `--schema`.
     pub schemas: Vec<String>,
     pub all_schemas: bool,
+    pub partial_view: bool,
 }
 
 impl Connection {
@@ -79,7 +80,8 @@ impl Connection {
         let fleet = self.fleet.as_ref().map(|fleet| format!(" --fleet {}", quote(fleet)));
         let profile = self.profile.as_ref().map(|profile| format!(" --profile {}", quote(profile))).or(fleet);
         let schemas = schemas.into_iter().map(|schema| format!(" --schema {}", quote(schema)));
-        url.into_iter().chain(profile).chain(schemas).collect()
+        let partial_view = self.partial_view.then(|| " --partial-view".to_owned());
+        url.into_iter().chain(profile).chain(schemas).chain(partial_view).collect()
     }
 }
 

@@ -41,7 +41,12 @@ impl Launch {
             .enable_all()
             .build()
             .map_err(|error| Error::new(ExitStatus::Failed, "could not start the runtime").because(error))?;
-        let store = Store::new(settings.target.clone(), limits(&settings), settings.schemas.value.clone());
+        let mut store =
+            Store::new(settings.target.clone(), limits(&settings), settings.schemas.value.clone());
+        if settings.partial_view.value {
+            store.accept_partial_view();
+            console.warn("results are partial: row-level security may hide rows from this role");
+        }
         let (limits, progress) = (store.limits(), store.progress());
         let (work_limit, disconnect_limit) = self.time_limits(&settings);
         let argv = redact_argv(&self.argv, &settings.redactor());

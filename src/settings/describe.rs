@@ -50,6 +50,7 @@ impl Settings {
             row("sslkey", target.client_key.as_ref(), |path| path.display().to_string()),
             row("options", target.server_options.as_ref(), |options| server_options(options)),
             row("schema", Some(&self.schemas), schemas),
+            row("partial_view", Some(&self.partial_view), ToString::to_string),
             row("statement_timeout", Some(&self.statement_timeout), duration),
             row("lock_timeout", Some(&self.lock_timeout), duration),
             row("connect_timeout", Some(&self.connect_timeout), duration),

@@ -75,6 +75,7 @@ pub(super) struct ProfileFile {
     pub url_command: Option<String>,
     pub schema: Option<String>,
     pub environment: Option<String>,
+    pub partial_view: Option<bool>,
     #[serde(default, deserialize_with = "duration")]
     pub statement_timeout: Option<Duration>,
 }

@@ -26,6 +26,9 @@ pub struct SettingsFlags {
     /// Read every service of the database
     #[arg(long, global = true, conflicts_with = "schemas")]
     pub all_schemas: bool,
+    /// Read only the rows that row-level security shows this role, and mark results as partial [env: WHIZBANG_PARTIAL_VIEW]
+    #[arg(long, global = true)]
+    pub partial_view: bool,
     /// Time limit of the whole command
     #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
     pub timeout: Option<Duration>,
@@ -53,6 +56,7 @@ impl SettingsFlags {
             secret_url: self.database_url.is_some(),
             schemas: self.schemas.clone(),
             all_schemas: self.all_schemas,
+            partial_view: self.partial_view,
         }
     }
 }

@@ -39,6 +39,8 @@ pub struct Settings {
     /// database.
     pub overridden_production_profile: Option<Sourced<String>>,
     pub schemas: Sourced<Scope>,
+    /// Whether row-level security is meant to hide rows from this role.
+    pub partial_view: Sourced<bool>,
     /// Between 1 ms and 24 days.
     pub statement_timeout: Sourced<Duration>,
     /// Between 1 ms and 24 days.
@@ -226,6 +228,7 @@ impl Inputs<'_> {
         let connect_timeout = problems.keep(self.connect_timeout());
         let timeout = problems.keep(self.duration("--timeout", self.flags.timeout, "WHIZBANG_TIMEOUT"));
         let schemas = problems.keep(self.schemas());
+        let partial_view = problems.keep(self.partial_view());
         let actor = problems.keep(self.actor());
         let reason = problems.keep(self.text("WHIZBANG_REASON"));
         let ticket = problems.keep(self.text("WHIZBANG_TICKET"));
@@ -236,6 +239,7 @@ impl Inputs<'_> {
                 .and_then(|found| Some(Sourced::new(found.file.environment.clone()?, in_profile(found)))),
             overridden_production_profile: overridden_production_profile(&configuration, &self.selected),
             schemas: schemas?,
+            partial_view: partial_view?,
             statement_timeout: statement_timeout?,
             lock_timeout: lock_timeout?,
             connect_timeout: connect_timeout?,
@@ -336,6 +340,22 @@ impl Inputs<'_> {
         let Some(one) = one else { return Ok(Sourced::default(Scope::Only)) };
         input::refuse_bad_name("schema", &one.value, &one.origin)?;
         Ok(one.map(Scope::one))
+    }
+
+    fn partial_view(&self) -> Result<Sourced<bool>> {
+        const VARIABLE: &str = "WHIZBANG_PARTIAL_VIEW";
+        if self.flags.partial_view {
+            return Ok(Sourced::new(true, Origin::Flag("--partial-view")));
+        }
+        let in_profile = |found: &Profile| Some(Sourced::new(found.file.partial_view?, found.origin.clone()));
+        match self.env.var(VARIABLE) {
+            Some("1" | "true") => Ok(Sourced::new(true, Origin::Variable(VARIABLE))),
+            Some("0" | "false") => Ok(Sourced::new(false, Origin::Variable(VARIABLE))),
+            Some(_) => Err(Error::config(format!("{VARIABLE} must be 1, 0, true or false"))),
+            None => {
+                Ok(self.selected.profile.as_ref().and_then(in_profile).unwrap_or(Sourced::default(false)))
+            }
+        }
     }
 
     fn actor(&self) -> Result<Option<Sourced<String>>> {

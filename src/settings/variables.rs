@@ -27,6 +27,7 @@ pub const VARIABLES: &[Variable] = &[
     variable("WHIZBANG_PROFILE", "Profile of the configuration to use"),
     variable("WHIZBANG_CONFIG", "Path of the configuration file"),
     variable("WHIZBANG_SCHEMA", "Schema of the service"),
+    variable("WHIZBANG_PARTIAL_VIEW", "1 accepts that row-level security hides rows, like --partial-view"),
     variable("WHIZBANG_ACTOR", "Name to record beside the operating system's user"),
     variable("WHIZBANG_REASON", "Reason of changes, where --reason is not given"),
     variable("WHIZBANG_TICKET", "Ticket of changes, where --ticket is not given"),

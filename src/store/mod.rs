@@ -49,6 +49,9 @@
 //! `FROM (SELECT NULL::int AS flags) AS absent CROSS JOIN LATERAL (..)`. If the table has no such column, the name resolves to the
 //! outer null. A table that some schemas lack needs a query of its own.
 //!
+//! Write `COLLATE "default"` after a service's column in `LIKE`, `~` and substring searches, which refuse a
+//! nondeterministic collation. SQL is ASCII outside of comments.
+//!
 //! The server plans each statement with its values. A `CASE` on a parameter therefore costs nothing and keeps the index, in a
 //! condition as well as in `ORDER BY`, so a variant of a statement needs no second query.
 //!

@@ -10,9 +10,10 @@ use uuid::Uuid;
 
 use crate::error::{Error, ExitStatus, Result};
 
-/// A private temporary file that is deleted on drop.
+/// A private temporary file that is deleted on drop, unless it is kept.
 pub struct Draft {
     folder: PathBuf,
+    pub keep: bool,
 }
 
 impl Draft {
@@ -24,7 +25,7 @@ impl Draft {
             Error::new(ExitStatus::Failed, format!("a draft cannot be written below {folder}")).because(error)
         };
         DirBuilder::new().mode(0o700).create(&folder).map_err(failed)?;
-        let draft = Self { folder };
+        let draft = Self { folder, keep: false };
         let mut file =
             OpenOptions::new().write(true).create_new(true).mode(0o600).open(draft.path()).map_err(failed)?;
         file.write_all(text.as_bytes()).map_err(failed)?;
@@ -52,14 +53,16 @@ impl Draft {
         })
     }
 
-    fn path(&self) -> PathBuf {
+    pub fn path(&self) -> PathBuf {
         self.folder.join("body.json")
     }
 }
 
 impl Drop for Draft {
     fn drop(&mut self) {
-        // Best effort. A leftover folder is still private.
-        let _ = fs::remove_dir_all(&self.folder);
+        if !self.keep {
+            // Best effort. A leftover folder is still private.
+            let _ = fs::remove_dir_all(&self.folder);
+        }
     }
 }

@@ -61,3 +61,15 @@ fn unanswered(error: dialoguer::Error) -> Error {
         _ => Error::new(ExitStatus::Declined, "the question could not be answered").because(error),
     }
 }
+
+const DECLINED: &str = "declined; nothing was changed";
+
+/// The error for a question that was answered with no.
+pub fn declined() -> Error {
+    Error::new(ExitStatus::Declined, DECLINED)
+}
+
+/// Whether the user said no. Exit code 5 has other causes too, such as a missing approval.
+pub fn is_declined(error: &Error) -> bool {
+    error.to_string() == DECLINED
+}

@@ -134,6 +134,9 @@ impl<'a> Writer<'a> {
             {
                 writeln!(self.out, "Nothing found in the part that was read.")?;
             }
+            Format::Table if self.written == 0 && summary.contains_key("partial_view") => {
+                writeln!(self.out, "Nothing found in the rows that this role can see.")?;
+            }
             Format::Table => {
                 let rows = std::mem::take(&mut self.kept);
                 table::write(self.out, &self.shown.outline, &self.shown.visible, &rows, &self.layout)?;

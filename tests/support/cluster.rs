@@ -120,6 +120,13 @@ impl Cluster {
         self.as_private().server.lock().unwrap().stop(Duration::from_secs(10)).unwrap();
     }
 
+    /// Restarts a private server as a standby that has lost its primary.
+    pub fn restart_as_standby(&self) {
+        self.stop();
+        File::create(self.as_private().spec.folder.join("data/standby.signal")).unwrap();
+        self.start_again();
+    }
+
     /// Starts a private server again, at the same address.
     pub fn start_again(&self) {
         let private = self.as_private();

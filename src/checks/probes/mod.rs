@@ -13,6 +13,7 @@ mod oldest;
 mod parked_overdue;
 mod pending_approvals;
 mod poison;
+pub(super) mod standby;
 mod stuck_sagas;
 
 use std::future::Future;
@@ -28,6 +29,7 @@ use crate::store::{ReadTx, Statement};
 
 /// Every check, in the order in which they are run and shown.
 pub const PROBES: &[Probe] = &[
+    standby::PROBE,
     dead_letters::PROBE,
     oldest::PROBE,
     poison::PROBE,

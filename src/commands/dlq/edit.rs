@@ -13,7 +13,7 @@ use crate::commands::looks::ViewedMessages;
 use crate::commands::payload::redactor;
 use crate::context::Context;
 use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::domain::printed::command;
+use crate::domain::printed::{command, quote};
 use crate::domain::redact::Redactor;
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::json_diff::{Difference, Numbers, Side, differences};
@@ -46,8 +46,27 @@ pub struct Edit {
 }
 
 impl Edit {
-    /// Gets the new body, shows the differences, and sends the new message.
+    /// Edits the dead letter. Text from the editor is kept until it has been sent or the user declines.
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let mut draft = None;
+        let result = self.edit(context, &mut draft).await;
+        if let Some(draft) = &mut draft {
+            draft.keep &= match &result {
+                Ok(conclusion) => conclusion.made.is_none(),
+                Err(error) => !ui::is_declined(error),
+            };
+            if draft.keep {
+                let path = draft.path().display().to_string();
+                context
+                    .console
+                    .warn(&format!("your edit was saved; to use it, add `--body {}`", quote(&path)));
+            }
+        }
+        result
+    }
+
+    /// Gets the new body, shows the differences, and sends the new message.
+    async fn edit(self, context: &mut Context<'_>, draft: &mut Option<Draft>) -> Result<Conclusion> {
         let why = changes::reason(context, &self.change)?;
         let ticket = why.ticket.as_ref().map(|ticket| format!(" [{ticket}]")).unwrap_or_default();
         let actor = context.actor()?.name;
@@ -88,7 +107,7 @@ impl Edit {
             let before: Value = serde_json::from_str(&old).map_err(|error| {
                 Error::new(ExitStatus::Conflict, "the body nests too deep to be edited").because(error)
             })?;
-            let after = in_envelope(&before, self.new_body(context, &old)?)?;
+            let after = in_envelope(&before, self.new_body(context, &old, draft)?)?;
             let (before_shown, after_shown) = (redacted(&before, &redactor), redacted(&after, &redactor));
             let found = differences(
                 Side { value: &before, shown: &before_shown },
@@ -115,7 +134,7 @@ impl Edit {
     }
 
     /// Reads the new body from `--body` or from the editor.
-    fn new_body(&self, context: &mut Context<'_>, old: &str) -> Result<Value> {
+    fn new_body(&self, context: &mut Context<'_>, old: &str, draft: &mut Option<Draft>) -> Result<Value> {
         if let Some(file) = &self.body {
             let text = if file == "-" {
                 read_text(context.console.stdin(), MESSAGE_BYTES).map_err(|error| {
@@ -137,15 +156,18 @@ impl Edit {
             return Err(Error::usage("no editor is set")
                 .hint("set VISUAL or EDITOR, or give the new body with `--body FILE`"));
         };
-        let draft = Draft::new(Path::new(context.env.var("TMPDIR").unwrap_or("/tmp")), old)?;
+        let draft = draft.insert(Draft::new(Path::new(context.env.var("TMPDIR").unwrap_or("/tmp")), old)?);
         loop {
-            let text = draft.edit(&editor)?;
+            let edited = draft.edit(&editor);
+            // The editor may have saved before it failed.
+            draft.keep = std::fs::read(draft.path()).is_ok_and(|saved| saved != old.as_bytes());
+            let text = edited?;
             match parse(&text) {
                 Ok(body) => return Ok(body),
                 Err(why) => context.console.warn(&format!("the body is no JSON: {why}")),
             }
             if !ui::confirm("edit it again?")? {
-                return Err(Error::new(ExitStatus::Declined, "declined; nothing was changed"));
+                return Err(ui::declined());
             }
         }
     }

@@ -6,6 +6,7 @@ mod health;
 mod run;
 mod server;
 mod service;
+mod visibility;
 
 pub use finding::KIND;
 pub use run::Doctor;

@@ -41,6 +41,8 @@ pub async fn check(context: &mut Context<'_>) -> Result<Vec<Finding>> {
             ]
         }),
     )?);
+    let standby = context.store.read_bare(async |tx| super::visibility::standby(tx).await).await;
+    findings.extend(isolated("standby", standby)?);
     findings.extend(isolated("pooler", transport)?);
     Ok(findings)
 }

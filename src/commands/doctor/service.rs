@@ -41,6 +41,10 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
     let dead_letters = store.read_of(service, async |tx| Ok(tx.capabilities().dead_letters())).await;
     let dead_letters = dead_letters.unwrap_or_default();
 
+    let found = store.read_of(service, async |tx| super::visibility::row_security(tx).await).await;
+    findings.extend(isolated("row-security", found)?);
+    let found = store.read_of(service, async |tx| super::visibility::encoding(tx, SCAN_LIMIT).await).await;
+    findings.extend(isolated("encoding", found)?);
     let found = store.read_of(service, async |tx| doctor::functions(tx).await).await;
     findings.extend(isolated("functions", found.map(|found| functions(&found, dead_letters)))?);
     let configured =
@@ -68,7 +72,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         .await;
     findings.extend(isolated("inbox-claims", found)?);
     let found = store.read_of(service, async |tx| instances::list(tx).await).await;
-    findings.extend(isolated("instances", found.map(|found| vec![live(&found)]))?);
+    findings.extend(isolated("instances", found.map(|found| vec![live(&found, store.is_on_standby())]))?);
     let found = store.read_of(service, async |tx| super::health::check(tx).await).await;
     findings.extend(isolated("health", found)?);
     let found = store.read_of(service, async |tx| doctor::twins(tx).await).await;
@@ -177,9 +181,14 @@ fn is_reindex_leftover(name: &str) -> bool {
     name.ends_with("_ccnew") || name.ends_with("_ccold")
 }
 
-fn live(instances: &[InstanceFacts]) -> Finding {
+fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
     let live = instances.iter().filter(|instance| instance.live).count();
     let gone = instances.len() - live;
+    if standby && gone > 0 {
+        let text =
+            format!("{live} live, {gone} unknown: a standby can't see the primary's sessions and locks");
+        return Finding::new(Status::Note, "instances", text).remedy("connect to the primary");
+    }
     let text = format!("{live} live, {gone} gone");
     if live > 0 {
         return Finding::ok("instances", text);

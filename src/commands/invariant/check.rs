@@ -54,8 +54,24 @@ impl Check {
             return Ok(ExitStatus::Ok);
         };
         loop {
-            lock.still_held().await?;
-            round.run(context).await?;
+            let checked = async {
+                // A restart of the server releases the lock, and another run may have taken it since.
+                if lock.still_held().await.is_err() {
+                    let Some(again) = self.alone.lock(context, &round.locks()).await? else {
+                        return Ok(None);
+                    };
+                    lock = again;
+                }
+                round.run(context).await.map(Some)
+            };
+            match checked.await {
+                Ok(Some(_)) => {}
+                Ok(None) => return Ok(ExitStatus::Ok),
+                Err(error) if error.status() == ExitStatus::Unavailable => {
+                    context.console.warn(&format!("round skipped: {}", error.with_causes()));
+                }
+                Err(error) => return Err(error),
+            }
             tokio::time::sleep(every).await;
         }
     }

@@ -48,6 +48,9 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
     };
     screen
         .left_and_right(&format!("{} on {database}{nothing}", service.service), &instances(service, layout));
+    if let Some(standby) = service.standby().filter(|standby| standby.counts_as() == State::Ok) {
+        screen.line(CALM, &standby.message);
+    }
     let style = |state: State| if state == State::Critical { URGENT } else { SOON };
     let now = now.into_iter().flat_map(|need| {
         let outage_line = outage(service).filter(|_| need.finding.name == "dead-letters");
@@ -106,7 +109,7 @@ fn starved(service: &Vitals) -> Option<Line> {
 }
 
 fn instances(service: &Vitals, layout: &Layout) -> String {
-    let Some((live, gone)) = service.instances() else { return String::new() };
+    let Some((live, gone)) = service.instances() else { return "instances unknown".to_owned() };
     let mut text = if live == 1 { "1 instance alive".to_owned() } else { format!("{live} instances alive") };
     if gone > 0 {
         text.push_str(&format!(", {gone} gone"));

@@ -68,6 +68,12 @@ impl Report {
         for (found, read_at) in services {
             let mut reader =
                 Reader { store: &mut context.store, service: &found.service, window, gaps: Vec::new() };
+            if found.partial_view {
+                reader.left_out(
+                    Part::DeadLetters,
+                    "All figures are partial: row-level security may hide rows.",
+                );
+            }
             let deaths = reader
                 .read(Part::DeadLetters, "the dead letters", async |tx| incident::deaths(tx, window).await)
                 .await;

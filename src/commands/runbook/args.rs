@@ -132,6 +132,7 @@ pub fn launcher(context: &Context<'_>, book: &Runbook, parent: Option<uuid::Uuid
     set("WHIZBANG_DATABASE_URL", connection.database_url.clone().map(Into::into));
     set("WHIZBANG_PROFILE", connection.profile.clone().map(Into::into));
     set("WHIZBANG_SCHEMA", connection.schemas.first().cloned().map(Into::into));
+    set("WHIZBANG_PARTIAL_VIEW", connection.partial_view.then(|| "1".into()));
     set("WHIZBANG_STATEMENT_TIMEOUT", duration(connection.statement_timeout));
     set("WHIZBANG_LOCK_TIMEOUT", duration(connection.lock_timeout));
     set("WHIZBANG_CONNECT_TIMEOUT", duration(connection.connect_timeout));

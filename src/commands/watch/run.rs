@@ -78,7 +78,17 @@ impl Watch {
         let (mut before, mut count) = (None::<Sample>, 0);
         let mut warned = false;
         loop {
-            let (sample, took) = self.fetch(context).await?;
+            let (sample, took) = match self.fetch(context).await {
+                // An endless run outlasts a restart of the server, but a wrong address fails at once.
+                Err(error)
+                    if error.status() == ExitStatus::Unavailable && self.samples.is_none() && count > 0 =>
+                {
+                    context.console.warn(&format!("sample skipped: {}", error.with_causes()));
+                    tokio::time::sleep(self.every).await;
+                    continue;
+                }
+                fetched => fetched?,
+            };
             let sample = sample.after(before.as_ref());
             let mut line = context.console.report(&KIND)?;
             line.row(&KIND, &sample).map_err(output_failure)?;

@@ -27,16 +27,16 @@ impl Acknowledged {
     fn got_worse(&self, now: Instant, measured: &Measured) -> bool {
         let Some(number) = measured.value.number() else { return false };
         let elapsed = now.since(self.at).unwrap_or_default().as_secs_f64();
-        let (number, slack) = match measured.unit {
-            Unit::Count => (number, 0.0),
-            // Ages are whole seconds, so allow one second for rounding.
-            Unit::Age => (number - elapsed, 1.0),
-        };
         let then = self.numbers.get(&measured.label);
+        // Ages are whole seconds, so allow one second for rounding.
+        if measured.unit == Unit::Age && then.is_some_and(|then| number <= then + elapsed + 1.0) {
+            return false;
+        }
         let ranges = [&measured.thresholds.warning, &measured.thresholds.critical];
-        ranges.into_iter().flatten().any(|range| {
-            range.distance(number) > then.and_then(|then| range.distance(*then)).map(|then| then + slack)
-        })
+        ranges
+            .into_iter()
+            .flatten()
+            .any(|range| range.distance(number) > then.and_then(|then| range.distance(*then)))
     }
 }
 
@@ -69,6 +69,12 @@ mod tests {
         assert!(!holds(Unit::Count, 10.0, 11.0, 60));
         assert!(!holds(Unit::Count, 10.0, 200.0, 60), "another state");
         assert!(holds(Unit::Count, 200.0, 150.0, 60));
+    }
+
+    #[test]
+    fn an_age_that_was_reset_is_not_worse() {
+        assert!(holds(Unit::Age, 0.0, 0.0, 1));
+        assert!(holds(Unit::Age, 10.0, 2.0, 60));
     }
 
     #[test]

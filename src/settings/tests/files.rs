@@ -35,7 +35,7 @@ fn errors_name_their_line() {
         (
             "[profile.a]\nurl = 'postgres://db'\nshema = 'x'",
             "line 3: unknown key `profile.a.shema`, allowed are `url`, `url_command`, `schema`, `environment`, \
-             `statement_timeout`",
+             `partial_view`, `statement_timeout`",
         ),
         ("[retention]\nitem = '180d'", "line 2: unknown key `retention.item`, allowed are `items`"),
         (

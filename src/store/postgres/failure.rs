@@ -29,7 +29,14 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     if let Some(hint) = hint {
         failure = failure.hint(hint);
     }
-    if database.code() == "42501" {
+    // The routine identifies this error in every language of the server.
+    if database.routine() == Some("check_enable_rls") {
+        failure = failure
+            .hint("row-level security would hide rows; use a role with BYPASSRLS, or the table's owner")
+            .hint(
+                "if this role is meant to see only some rows, use `--partial-view` or `partial_view = true`",
+            );
+    } else if database.code() == "42501" {
         let grants = command!("migrate grants --role NAME");
         failure = failure.hint(format!("ask for the privileges that {grants} prints"));
     }
@@ -105,6 +112,16 @@ fn driver_failure(doing: &str, error: sqlx::Error) -> Error {
                 "try again when the server is back; {} shows whether a change was recorded",
                 command!("audit list")
             ))
+            .because(error)
+        }
+        sqlx::Error::ColumnDecode { ref source, .. }
+            if source.is::<std::str::Utf8Error>() || source.is::<serde_json::Error>() =>
+        {
+            Error::new(
+                ExitStatus::Failed,
+                format!("could not {doing}: a value is not valid UTF-8 or nests too deeply"),
+            )
+            .hint(format!("if the database's encoding is SQL_ASCII, {} lists the rows", command!("doctor")))
             .because(error)
         }
         error => Error::bug(format!("could not {doing}")).because(error),

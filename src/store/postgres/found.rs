@@ -20,6 +20,10 @@ pub struct Capabilities {
     pub dead_letters_in_public: bool,
     /// `public` still has copies of dead letters from the time when all services kept them there (facts §0).
     pub dead_letters_left_in_public: bool,
+    /// The server is a standby. It may lag, and it has none of the primary's sessions and advisory locks.
+    pub standby: bool,
+    /// Row-level security applies to this transaction, so any result may be incomplete.
+    pub partial_view: bool,
     /// The role may not use the service's schema.
     pub locked_out: bool,
     /// Our own schema `whizbang_operator` exists.

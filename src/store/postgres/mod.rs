@@ -10,6 +10,7 @@ pub(super) mod depth;
 pub(super) mod failure;
 pub(super) mod found;
 pub(super) mod instant;
+pub(super) mod lenient;
 pub mod named_lock;
 pub mod names;
 pub(super) mod notes;

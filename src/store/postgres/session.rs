@@ -20,10 +20,10 @@ use super::notes::Notes;
 use super::progress::{Backend, Progress};
 use super::query::Query;
 use super::read::ReadTx;
-use super::statement::with_literals;
+use super::statement::{with_literals, without_comments};
 use crate::domain::scope::Scope;
 use crate::domain::tools::instant::Instant;
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::settings::ConnectTarget;
 
 queries! {
@@ -84,6 +84,8 @@ pub struct Store {
     /// The unknown schema objects that transactions have found so far.
     unknown: BTreeSet<String>,
     denied: Notes,
+    partial_view: bool,
+    on_standby: bool,
 }
 
 /// What a transaction may do.
@@ -118,6 +120,8 @@ impl Store {
             bounds: Bounds::default(),
             unknown: BTreeSet::new(),
             denied: Notes::default(),
+            partial_view: false,
+            on_standby: false,
         }
     }
 
@@ -127,6 +131,7 @@ impl Store {
         Self {
             trust: self.trust.clone(),
             denied: self.denied.clone(),
+            partial_view: self.partial_view,
             progress: self.progress.another(),
             ..Self::asking(self.target().clone(), self.limits, scope, self.probe)
         }
@@ -149,6 +154,29 @@ impl Store {
     /// The tables and functions for which checks were skipped so far, because the role has no grant for them.
     pub fn denied(&self) -> Vec<String> {
         self.denied.to_vec()
+    }
+
+    /// Lets row-level security hide rows from reads. Otherwise a read of a table with a policy fails.
+    pub fn accept_partial_view(&mut self) {
+        self.partial_view = true;
+    }
+
+    pub fn has_partial_view(&self) -> bool {
+        self.partial_view
+    }
+
+    /// Fails with forbidden (9) under a partial view, because a hidden row could make any decision wrong.
+    pub(in crate::store) fn require_full_view(&self) -> Result<()> {
+        if !self.partial_view {
+            return Ok(());
+        }
+        Err(Error::new(ExitStatus::Forbidden, "a partial view is read-only")
+            .hint("use a role that sees all rows, without `--partial-view`"))
+    }
+
+    /// Whether the last transaction ran on a standby.
+    pub fn is_on_standby(&self) -> bool {
+        self.on_standby
     }
 
     /// Sets how much of very large tables is read from now on, and forgets what was left out before.
@@ -248,16 +276,17 @@ impl Store {
         let limits = self.limits;
         let bounds = if access == Access::Read { self.bounds.clone() } else { Bounds::default() };
         let progress = self.progress.clone();
-        self.connection().await?;
-        let Self { connection: Some(connection), server_now, unknown, denied, probe, .. } = self else {
-            return Err(Error::bug("the connection is gone"));
-        };
         let begin = match access {
             Access::Read => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;",
             Access::Write => "BEGIN ISOLATION LEVEL READ COMMITTED;",
             Access::Fenced => "BEGIN ISOLATION LEVEL REPEATABLE READ;",
         };
-        let (now, backend, capabilities) = learn(connection, begin, *probe, schema).await?;
+        let (now, backend, mut capabilities) = self.learn_reconnecting(begin, schema).await?;
+        capabilities.partial_view = self.partial_view && access == Access::Read;
+        self.on_standby = capabilities.standby;
+        let Self { connection: Some(connection), server_now, unknown, denied, probe, .. } = self else {
+            return Err(Error::bug("the connection is gone"));
+        };
         unknown.extend(capabilities.unknown.iter().cloned());
         let queue = settings(&capabilities, limits);
         let mut tx = ReadTx {
@@ -277,6 +306,27 @@ impl Store {
         progress.opened(backend);
         *server_now = Some(now);
         Ok(tx)
+    }
+
+    /// Like [`learn`], but replaces a connection that was closed while it was idle, as by `idle_session_timeout`.
+    ///
+    /// That is safe because our sessions hold nothing between transactions. Only the same server is tried, since the
+    /// user may have approved a preview from it.
+    async fn learn_reconnecting(
+        &mut self,
+        begin: &str,
+        schema: Option<&str>,
+    ) -> Result<(Instant, Backend, Capabilities)> {
+        let (probe, was_idle) = (self.probe, self.connection.is_some());
+        match learn(self.connection().await?, begin, probe, schema).await {
+            Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
+                tracing::debug!("reconnect: {}", error.with_causes());
+                self.connection = None;
+                let opened = super::connect::open(self.target(), self.limits.connect).await?;
+                learn(self.connection.insert(opened.connection), begin, probe, schema).await
+            }
+            learned => learned,
+        }
     }
 
     /// Rolls back, and drops the connection if that fails.
@@ -315,7 +365,7 @@ pub(in crate::store) async fn learn(
     schema: Option<&str>,
 ) -> Result<(Instant, Backend, Capabilities)> {
     let doing = "begin a transaction";
-    let ask = format!("{begin}{}", probe.question.text());
+    let ask = format!("{begin}{}", without_comments(&probe.question.text()));
     let rows = sqlx::raw_sql(AssertSqlSafe(ask)).fetch_all(connection).await;
     let rows = rows.map_err(|error| failure(doing, error))?;
     let Some((begun, relations)) = rows.split_first() else {
@@ -323,6 +373,7 @@ pub(in crate::store) async fn learn(
     };
     let begun = TransactionStart::from_row(begun).map_err(|error| failure(doing, error))?;
     let capabilities = (probe.choose)(relations, schema).map_err(|error| failure(doing, error))?;
+    let capabilities = Capabilities { standby: begun.standby, ..capabilities };
     let now = Instant::from_unix_micros(begun.now);
     Ok((now, Backend { pid: begun.pid, started: now.to_pg_micros() }, capabilities))
 }
@@ -345,13 +396,14 @@ pub(in crate::store) fn search_path(capabilities: &Capabilities) -> String {
 /// This is the only place where a name from the catalog is written into SQL as a value. Binding it would add two round
 /// trips to every transaction.
 pub(in crate::store) fn settings(capabilities: &Capabilities, limits: Limits) -> Queue {
-    let values = [
+    let values: [&str; 5] = [
         &search_path(capabilities),
         &setting(limits.statement),
         &setting(limits.lock),
         &capabilities.service,
+        if capabilities.partial_view { "on" } else { "off" },
     ];
-    let literals = values.map(|value| constant(value));
+    let literals = values.map(constant);
     Queue::starting_with(with_literals(&SETTINGS.text(), &literals))
 }
 
@@ -364,4 +416,5 @@ fn setting(limit: Duration) -> String {
 struct TransactionStart {
     now: i64,
     pid: i32,
+    standby: bool,
 }

@@ -50,7 +50,7 @@ pub(in crate::store) fn statement(query: Query) -> Statement {
 
 /// Begins a statement for a bare connection, which knows no schema.
 pub(in crate::store) fn bare(query: Query) -> BoundQuery {
-    sqlx::query(AssertSqlSafe(query.text().into_owned())).persistent(false)
+    sqlx::query(AssertSqlSafe(without_comments(&query.text()))).persistent(false)
 }
 
 impl Statement {
@@ -130,7 +130,9 @@ impl Statement {
     }
 
     pub(super) fn into_bound(self, fit: Fit, schema: &Capabilities) -> Bound {
-        Bound { sql: self.fitted(fit, schema), arguments: self.arguments }
+        let sql = self.fitted(fit, schema);
+        let sql = if self.query.is_some() { without_comments(&sql) } else { sql };
+        Bound { sql, arguments: self.arguments }
     }
 }
 
@@ -161,6 +163,11 @@ impl Bound {
         let arguments = self.arguments.map_err(|error| sqlx::Error::Encode(error.into()))?;
         Ok(sqlx::query_with(AssertSqlSafe(self.sql), arguments).persistent(false))
     }
+}
+
+/// Comments are never sent, because the database's encoding may lack their characters.
+pub(super) fn without_comments(sql: &str) -> String {
+    with_literals(sql, &[])
 }
 
 /// Replaces the parameters of `sql` by `literals` and drops its comments. Quoted text stays as it is.
@@ -211,6 +218,26 @@ mod tests {
             Some(r"SELECT (E'-4'::INT4), (E'o''b\\c'::TEXT)")
         );
         assert_eq!(wire(select.bind("typed".to_owned())).text(), None);
+    }
+
+    /// Only ASCII exists in every server encoding.
+    #[test]
+    fn our_sql_is_ascii() {
+        fn files(folder: &std::path::Path) -> Vec<std::path::PathBuf> {
+            let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
+            paths.flat_map(|path| if path.is_dir() { files(&path) } else { vec![path] }).collect()
+        }
+        for query in Query::all() {
+            assert!(without_comments(&query.text()).is_ascii(), "{}", query.name);
+        }
+        let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR"));
+        for path in files(&root.join("src/store")).iter().filter(|path| path.extension().unwrap() == "sql") {
+            assert!(without_comments(&std::fs::read_to_string(path).unwrap()).is_ascii(), "{path:?}");
+        }
+        // Migrations are sent with their comments.
+        for path in files(&root.join("migrations/operator")) {
+            assert!(std::fs::read_to_string(&path).unwrap().is_ascii(), "{path:?}");
+        }
     }
 
     #[test]

@@ -195,6 +195,7 @@ impl Store {
         mode: Mode,
         work: impl AsyncFnOnce(&mut AuditedTx<'_>) -> Result<T>,
     ) -> Result<(T, Option<(Error, Option<String>)>)> {
+        self.require_full_view()?;
         let schema = self.scope().single()?.map(str::to_owned);
         let (progress, trust, limits) = (self.progress(), self.trust(), self.limits());
         let read = self.begin(schema.as_deref(), access).await?;

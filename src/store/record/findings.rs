@@ -108,6 +108,7 @@ impl Store {
         service: &str,
         checked: &InvariantCheck<'_>,
     ) -> Result<Vec<RecordedFinding>> {
+        self.require_full_view()?;
         let mut tx = self.begin(Some(service), Access::Write).await?;
         let recorded = match record(&mut tx, service, checked).await {
             Ok(recorded) => recorded,

@@ -270,6 +270,9 @@ impl Store {
         let (limits, progress) = (self.limits(), self.progress());
         let service = self.scope().single().ok().flatten().map(str::to_owned);
         let service = service.as_deref();
+        self.require_full_view()?;
+        // The connection may have timed out at the prompt. Beginning a transaction replaces it.
+        self.read_bare(async |_| Ok(())).await?;
         let connection = self.connection().await?;
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
         let begun = connection.begin_with(begin).await;

@@ -200,6 +200,7 @@ fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
                     && relation.readable
             })
         }),
+        ..Capabilities::default()
     }
 }
 

@@ -12,6 +12,7 @@ use crate::domain::histogram::age_bounds;
 use crate::domain::recovery_policy::recoveries;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
+use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 
 queries! {
@@ -44,8 +45,10 @@ impl CountBy {
 /// Dead letters with the same key and, if requested, the same error text.
 #[derive(Clone, Debug, FromRow)]
 pub struct Counted {
+    #[sqlx(try_from = "LossyText")]
     pub key: Option<String>,
     /// The start of the error text.
+    #[sqlx(try_from = "LossyText")]
     pub error: Option<String>,
     pub count: i64,
     /// How many need a person: they are undecided, and the service will not recover them.

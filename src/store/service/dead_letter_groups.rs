@@ -20,6 +20,7 @@ use crate::domain::recovery_policy::recoveries;
 use crate::domain::signature::{ErrorSignature, exception_type, signature};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
+use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
@@ -74,6 +75,7 @@ pub struct Groups {
 #[derive(FromRow)]
 struct TextRow {
     hash: Option<i64>,
+    #[sqlx(try_from = "LossyText")]
     text: Option<String>,
     generation: String,
     first_at: Instant,
@@ -81,6 +83,7 @@ struct TextRow {
 
 #[derive(FromRow)]
 struct Text {
+    #[sqlx(try_from = "LossyText")]
     text: String,
 }
 
@@ -98,6 +101,7 @@ struct GroupRow {
     oldest: Instant,
     newest: Instant,
     sample_id: Uuid,
+    #[sqlx(try_from = "LossyText")]
     error: Option<String>,
     fingerprints: Option<Vec<String>>,
     groups: i64,

@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde_json::Value;
 use sqlx::postgres::PgRow;
 use sqlx::{FromRow, Row};
 use uuid::Uuid;
@@ -20,6 +19,7 @@ use crate::domain::order::TimeOrder;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::lenient::{AnyDepth, LossyText};
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{Decoded, ReadTx, Unreadable};
 use crate::store::postgres::statement::{Statement, statement};
@@ -37,7 +37,7 @@ queries! {
     NEVER_RAN = ["
         SELECT d.dead_letter_id AS id
         FROM wh_dead_letters AS d
-        WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes ~ '(?n)^auto-settled by maintenance'"],
+        WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes COLLATE \"default\" ~ '(?n)^auto-settled by maintenance'"],
         needs: ["wh_dead_letters"];
 }
 
@@ -240,7 +240,7 @@ pub async fn lock(tx: &mut AuditedTx<'_>, ids: &[Uuid], wait: bool) -> Result<BT
 
 impl FromRow<'_, PgRow> for ResolvedLetter {
     fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
-        let schedule: Option<Value> = row.try_get("schedule")?;
+        let schedule = row.try_get::<Option<AnyDepth>, _>("schedule")?.map(|json| json.0);
         let at_most_once = schedule.as_ref().and_then(message::at_most_once);
         Ok(Self { letter: DeadLetter::from_row(row)?, at_most_once, parked: row.try_get("parked")? })
     }
@@ -267,7 +267,7 @@ impl FromRow<'_, PgRow> for DeadLetter {
             destination: row.try_get("destination")?,
             perspective_name: row.try_get("perspective_name")?,
             failure_reason: FailureReason::from_i32(row.try_get("failure_reason")?),
-            error_text: row.try_get("error_text")?,
+            error_text: row.try_get::<LossyText, _>("error_text")?.into(),
             attempts: row.try_get("attempts")?,
             dead_lettered_at: row.try_get("dead_lettered_at")?,
             dead_lettered_by: row.try_get("dead_lettered_by")?,

@@ -5,15 +5,15 @@
 
 use std::time::{Duration, Instant as Clock};
 
-use serde_json::Value;
 use sqlx::FromRow;
-use sqlx::types::Json;
 use uuid::Uuid;
 
 use crate::domain::sought::{Document, SearchText, TextMatch};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
+use crate::store::postgres::lenient::AnyDepth;
+use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
@@ -137,12 +137,14 @@ struct Row {
     last: Option<Uuid>,
     id: Option<Uuid>,
     stream_id: Option<Uuid>,
+    #[sqlx(try_from = "LossyText")]
     message_type: Option<String>,
     at: Option<Instant>,
+    #[sqlx(try_from = "LossyText")]
     error: Option<String>,
-    body: Option<Json<Value>>,
-    metadata: Option<Json<Value>>,
-    scope: Option<Json<Value>>,
+    body: Option<AnyDepth>,
+    metadata: Option<AnyDepth>,
+    scope: Option<AnyDepth>,
 }
 
 impl Row {

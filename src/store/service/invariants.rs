@@ -16,6 +16,7 @@ use crate::domain::invariant::{self, BuiltIn, Invariant, Violation, merged, viol
 use crate::domain::message;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
+use crate::store::postgres::lenient::AnyDepth;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
@@ -111,7 +112,11 @@ pub async fn ask(tx: &mut ReadTx<'_>, invariant: &Invariant, limit: Duration) ->
         }
     };
     let violations = found.map_err(|why| Error::new(ExitStatus::Failed, why))?;
-    Ok(Some(Answer { violations, complete: (read as i64) < MAX_ROWS, at }))
+    let partial_view = tx.capabilities().partial_view;
+    if partial_view && violations.is_empty() {
+        return Err(Error::new(ExitStatus::Forbidden, "no violation is visible, but rows may be hidden"));
+    }
+    Ok(Some(Answer { violations, complete: !partial_view && (read as i64) < MAX_ROWS, at }))
 }
 
 /// Whether the schema has what the invariant checks.
@@ -190,7 +195,7 @@ async fn found(tx: &mut ReadTx<'_>, statement: Statement) -> Result<ViolationSca
 struct Parked {
     #[sqlx(flatten)]
     found: ViolationRow,
-    metadata: Json<Value>,
+    metadata: AnyDepth,
 }
 
 /// The rows are judged in Rust because metadata spells the delivery guarantee in several ways.

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant as Clock};
 
 use serde_json::Value;
-use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::{incarnations, work_rows};
@@ -13,6 +12,7 @@ use crate::domain::journey::{Event, Evidence};
 use crate::domain::tools::instant::Instant;
 use crate::domain::trace::MessageTrace;
 use crate::error::Result;
+use crate::store::postgres::lenient::AnyDepth;
 use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{Decoded, ReadTx, columns};
 use crate::store::postgres::statement::{Statement, statement};
@@ -45,7 +45,7 @@ pub const REACHES: [u64; 5] = [2, 30, 300, 3_600, 86_400];
 const ENOUGH: usize = 200;
 
 /// A message id, and a JSON array of its metadata and hops.
-type Headers = (Uuid, Json<Value>);
+type Headers = (Uuid, AnyDepth);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Place {

@@ -6,9 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use serde_json::Value;
 use sqlx::FromRow;
-use sqlx::types::Json;
 use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
@@ -24,6 +22,8 @@ use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
+use crate::store::postgres::lenient::AnyDepth;
+use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::query::NOTHING;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::statement::{Statement, statement};
@@ -105,10 +105,13 @@ pub type Verdicts = BTreeMap<Option<ErrorSignature>, BTreeMap<Verdict, i64>>;
 
 #[derive(FromRow)]
 struct CaseRow {
+    #[sqlx(try_from = "LossyText")]
     key: String,
+    #[sqlx(try_from = "LossyText")]
     error: Option<String>,
     failure_reason: Option<i32>,
     attempts: Option<i32>,
+    #[sqlx(try_from = "LossyText")]
     message_type: Option<String>,
     count: i64,
 }
@@ -149,6 +152,7 @@ fn exception_key(case: &str, table: &str, id: Uuid) -> String {
 
 #[derive(FromRow)]
 struct CaseMember {
+    #[sqlx(try_from = "LossyText")]
     key: String,
     id: Uuid,
     source_table: String,
@@ -157,6 +161,7 @@ struct CaseMember {
 
 #[derive(FromRow)]
 struct Scheduled {
+    #[sqlx(try_from = "LossyText")]
     key: String,
     source_table: String,
     #[sqlx(flatten)]
@@ -167,7 +172,7 @@ struct Scheduled {
 #[derive(FromRow)]
 struct Occurrence {
     id: Uuid,
-    metadata: Json<Value>,
+    metadata: AnyDepth,
 }
 
 impl Occurrence {
@@ -329,6 +334,7 @@ struct Death {
     source_table: Option<String>,
     message_id: Uuid,
     dead_letter_id: Option<Uuid>,
+    #[sqlx(try_from = "LossyText")]
     error_text: Option<String>,
     attempts: Option<i32>,
 }

@@ -43,6 +43,7 @@ pub mod service_settings;
 pub mod shapes;
 pub mod streams;
 pub mod tenants;
+pub mod visibility;
 pub mod vitals;
 pub mod whizbang_schema;
 pub mod work_rows;

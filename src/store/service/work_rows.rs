@@ -15,6 +15,7 @@ use crate::domain::tables::WorkTable;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
+use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::{Decoded, ReadTx};
 use crate::store::postgres::statement::{Statement, statement};
 
@@ -83,7 +84,7 @@ impl FromRow<'_, PgRow> for WorkRow {
             status: MessageStatus::from_bits(row.try_get("status")?),
             attempts: row.try_get("attempts")?,
             failures: row.try_get("failures")?,
-            error: row.try_get("error")?,
+            error: row.try_get::<LossyText, _>("error")?.into(),
             failure_reason: row.try_get::<Option<i32>, _>("failure_reason")?.map(FailureReason::from_i32),
             instance_id: row.try_get("instance_id")?,
             lease_expiry: row.try_get("lease_expiry")?,

@@ -19,7 +19,7 @@ queries! {
     // Reserved dead letters, recognised by the note from service/writes/bulk/reserve.sql.
     // $1 ids  $2 pattern of the note (LIKE)
     DISPOSITIONS_RESERVED = ["
-        SELECT d.dead_letter_id AS id FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes LIKE $2"],
+        SELECT d.dead_letter_id AS id FROM wh_dead_letters AS d WHERE d.dead_letter_id = ANY ($1) AND d.operator_notes COLLATE \"default\" LIKE $2"],
         needs: ["wh_dead_letters"];
 }
 

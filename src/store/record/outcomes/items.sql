@@ -6,7 +6,7 @@ SELECT i.ordinal, i.source_table, i.message_id, i.before ->> 'message_type' AS m
        coalesce((i.after ->> 'handed_over')::boolean, false) AS handed_over,
        again.dead_letter_id, again.recovered_at IS NULL AS open, coalesce(again.incarnations, 0) AS incarnations,
        coalesce(again.recovery_status, own.recovery_status) AS recovery_status,
-       coalesce(again.operator_notes, own.operator_notes, '') ~ '(?n)^auto-settled by maintenance' AS never_ran,
+       coalesce(again.operator_notes, own.operator_notes, '') COLLATE "default" ~ '(?n)^auto-settled by maintenance' AS never_ran,
        left(again.error_text, $3) AS error
 FROM whizbang_operator.items AS i
 JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id

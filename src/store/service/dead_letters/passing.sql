@@ -11,12 +11,12 @@ WITH passing AS NOT MATERIALIZED (
     SELECT d.*
     FROM dead_letters_part AS d
     WHERE ($1::int[] IS NULL OR d.failure_reason = ANY ($1))
-      AND ($2::text[] IS NULL OR d.message_type LIKE ANY ($2))
-      AND ($3::text[] IS NULL OR d.destination LIKE ANY ($3))
-      AND ($4::text[] IS NULL OR d.perspective_name LIKE ANY ($4))
+      AND ($2::text[] IS NULL OR d.message_type COLLATE "default" LIKE ANY ($2))
+      AND ($3::text[] IS NULL OR d.destination COLLATE "default" LIKE ANY ($3))
+      AND ($4::text[] IS NULL OR d.perspective_name COLLATE "default" LIKE ANY ($4))
       AND ($5::uuid[] IS NULL OR d.stream_id = ANY ($5))
-      AND ($6::text[] IS NULL OR d.error_text LIKE ANY ($6))
-      AND ($7::text[] IS NULL OR d.error_text ~ ANY ($7))
+      AND ($6::text[] IS NULL OR d.error_text COLLATE "default" LIKE ANY ($6))
+      AND ($7::text[] IS NULL OR d.error_text COLLATE "default" ~ ANY ($7))
       AND ($8::int IS NULL OR d.attempts_when_dlq >= $8)
       AND ($9::int IS NULL OR d.attempts_when_dlq <= $9)
       AND (NOT $10 OR d.attempts_when_dlq = 0)

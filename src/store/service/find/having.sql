@@ -6,5 +6,5 @@ FROM (SELECT (SELECT count(*) FROM next) AS count, (SELECT n.id FROM next AS n O
 LEFT JOIN LATERAL (
     SELECT n.*
     FROM next AS n
-    WHERE n.error ~* $3 OR n.body::text ~* $4 OR n.metadata::text ~* $4 OR n.scope::text ~* $4
+    WHERE n.error COLLATE "default" ~* $3 OR n.body::text ~* $4 OR n.metadata::text ~* $4 OR n.scope::text ~* $4
 ) AS hit ON true

@@ -2,7 +2,7 @@
 -- expired deduplication rows, and finished rows among the first of each work table. All reads use an index.
 WITH setting AS (
     SELECT coalesce(max(s.setting_value) FILTER (WHERE s.setting_key = 'dedup_retention_days'), '30') AS dedup_days,
-           coalesce(bool_or(s.setting_value ~* '^\s*(t|y|on|1)') FILTER (WHERE s.setting_key = 'debug_mode'), false)
+           coalesce(bool_or(s.setting_value COLLATE "default" ~* '^\s*(t|y|on|1)') FILTER (WHERE s.setting_key = 'debug_mode'), false)
                AS keeps_finished
     FROM wh_settings AS s
 ), finished (name, since) AS (

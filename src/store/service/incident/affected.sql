@@ -4,7 +4,7 @@
 , pairs AS (
     SELECT d.scope ->> 't' AS tenant, d.scope ->> 'c' AS customer, count(*) AS count,
            count(*) FILTER (WHERE d.recovered_at IS NULL AND d.recovery_status <> 3
-                               OR d.operator_notes ~ '(?n)^auto-settled by maintenance') AS not_recovered
+                               OR d.operator_notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') AS not_recovered
     FROM scoped AS d
     WHERE d.dead_lettered_at >= $18 AND d.dead_lettered_at < $19
     GROUP BY 1, 2

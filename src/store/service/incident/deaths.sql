@@ -4,7 +4,7 @@
 SELECT width_bucket(d.dead_lettered_at, (SELECT $3::text[]::timestamptz[])) AS period, count(*) AS count,
        count(*) FILTER (
            WHERE (d.recovered_at IS NOT NULL OR d.recovery_status = 3)
-             AND (d.operator_notes ~ '(?n)^auto-settled by maintenance') IS NOT TRUE
+             AND (d.operator_notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS NOT TRUE
        ) AS recovered
 FROM wh_dead_letters AS d
 WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2

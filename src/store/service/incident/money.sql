@@ -5,7 +5,7 @@
 WITH messages AS (
     SELECT DISTINCT ON (d.source_id) d.envelope #>> $3::text[] AS amount, d.envelope #>> $4::text[] AS currency,
            bool_and((d.recovered_at IS NOT NULL OR d.recovery_status = 3)
-                    AND (d.operator_notes ~ '(?n)^auto-settled by maintenance') IS NOT TRUE)
+                    AND (d.operator_notes COLLATE "default" ~ '(?n)^auto-settled by maintenance') IS NOT TRUE)
                OVER (PARTITION BY d.source_id) AS recovered
     FROM wh_dead_letters AS d
     WHERE d.dead_lettered_at >= $1 AND d.dead_lettered_at < $2

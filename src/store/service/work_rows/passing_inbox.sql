@@ -14,12 +14,12 @@
     WHERE w.processed_at IS NULL
       AND ($8::int IS NULL OR w.attempts >= $8)
       AND ($1::int[] IS NULL OR w.failure_reason = ANY ($1))
-      AND ($2::text[] IS NULL OR w.message_type LIKE ANY ($2))
+      AND ($2::text[] IS NULL OR w.message_type COLLATE "default" LIKE ANY ($2))
       AND $3::text[] IS NULL
       AND $4::text[] IS NULL
       AND ($5::uuid[] IS NULL OR w.stream_id = ANY ($5))
-      AND ($6::text[] IS NULL OR w.error LIKE ANY ($6))
-      AND ($7::text[] IS NULL OR w.error ~ ANY ($7))
+      AND ($6::text[] IS NULL OR w.error COLLATE "default" LIKE ANY ($6))
+      AND ($7::text[] IS NULL OR w.error COLLATE "default" ~ ANY ($7))
       AND ($9::int IS NULL OR w.attempts <= $9)
       AND (NOT $10 OR w.attempts = 0)
       AND ($11::timestamptz IS NULL OR w.received_at < $11)
@@ -33,7 +33,7 @@
                 #>> wanted.path[2:] IS DISTINCT FROM wanted.value
       ))
       AND ($14::text[] IS NULL OR 'wh_inbox' = ANY ($14))
-      AND ($15::text[] IS NULL OR w.handler_name LIKE ANY ($15))
+      AND ($15::text[] IS NULL OR w.handler_name COLLATE "default" LIKE ANY ($15))
       AND (NOT $16 OR (w.status & 32768) = 32768 AND w.scheduled_for IS NOT NULL)
       AND ($17::text[] IS NULL
           OR (concat(md5(left(w.error, 4000)), ' ', w.failure_reason, ' ', w.attempts, ' ', w.message_type) = ANY ($17))

@@ -19,12 +19,12 @@ WITH passing AS NOT MATERIALIZED (
     WHERE w.processed_at IS NULL
       AND ($8::int IS NULL OR w.tries >= $8)
       AND ($1::int[] IS NULL OR w.failure_reason = ANY ($1))
-      AND ($2::text[] IS NULL OR w.perspective_name LIKE ANY ($2))
+      AND ($2::text[] IS NULL OR w.perspective_name COLLATE "default" LIKE ANY ($2))
       AND $3::text[] IS NULL
-      AND ($4::text[] IS NULL OR w.perspective_name LIKE ANY ($4))
+      AND ($4::text[] IS NULL OR w.perspective_name COLLATE "default" LIKE ANY ($4))
       AND ($5::uuid[] IS NULL OR w.stream_id = ANY ($5))
-      AND ($6::text[] IS NULL OR w.error LIKE ANY ($6))
-      AND ($7::text[] IS NULL OR w.error ~ ANY ($7))
+      AND ($6::text[] IS NULL OR w.error COLLATE "default" LIKE ANY ($6))
+      AND ($7::text[] IS NULL OR w.error COLLATE "default" ~ ANY ($7))
       AND ($9::int IS NULL OR w.tries <= $9)
       AND (NOT $10 OR w.attempts = 0)
       AND ($11::timestamptz IS NULL OR w.created_at < $11)

@@ -13,7 +13,7 @@ WITH given AS MATERIALIZED (
     JOIN wh_dead_letters AS d ON d.dead_letter_id = was.id
     WHERE d.recovered_at IS NULL AND d.recovery_status = 2 AND d.operator_disposition = 2
       AND (d.operator_notes = was.reserved ->> 'notes_since'
-          OR starts_with(d.operator_notes, was.reserved ->> 'notes_since') AND NOT EXISTS (
+          OR starts_with(d.operator_notes COLLATE "default", was.reserved ->> 'notes_since') AND NOT EXISTS (
               SELECT FROM whizbang_operator.items AS i
               JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
               WHERE i.dead_letter_id = d.dead_letter_id AND i.result = 'done' AND o.action = 'hold'

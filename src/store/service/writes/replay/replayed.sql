@@ -44,7 +44,7 @@ WITH replayed AS MATERIALIZED (
             'priority', CASE WHEN NOT d.envelope ? 'is_event' OR d.envelope ->> 'priority' IS NULL
                 THEN coalesce(substring(d.envelope #>> '{event_data,pri}' FROM '^\d{1,9}$'), '150')::int END
         ) || CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN jsonb_build_object(
-            'handler_name', left(substring(regexp_replace(d.message_type, '[`,[].*$', '') FROM '[^.+]+$'), 493) || 'Handler',
+            'handler_name', left(substring(regexp_replace(d.message_type COLLATE "default", '[`,[].*$', '') FROM '[^.+]+$'), 493) || 'Handler',
             'source_service_id', substring(d.envelope #>> '{event_data,sid}' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$'),
             'source_commit_sequence', coalesce(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$'), '0')::bigint
         ) ELSE '{}' END AS columns

@@ -1,0 +1,48 @@
+//! Checks for what hides the service's true state from this session.
+
+use std::time::Duration;
+
+use super::finding::{Finding, Status};
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::visibility;
+
+pub async fn standby(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+    let Some(standby) = visibility::standby(tx).await? else { return Ok(Vec::new()) };
+    let status = if standby.is_current() { Status::Note } else { Status::Warning };
+    let finding = Finding::new(status, "standby", standby.to_string());
+    Ok(vec![finding.remedy("connect to the primary for current results")])
+}
+
+pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+    let tables = visibility::filtered_tables(tx).await?;
+    if tables.is_empty() {
+        return Ok(Vec::new());
+    }
+    let text = format!("row-level security limits what this role sees of {}", tables.join(", "));
+    if tx.capabilities().partial_view {
+        return Ok(vec![Finding::new(Status::Note, "row-security", text)]);
+    }
+    Ok(vec![
+        Finding::new(Status::Problem, "row-security", text)
+            .remedy("use a role with BYPASSRLS, or the owner of the tables")
+            .remedy(
+                "if this role is meant to see only some rows, use `--partial-view` or `partial_view = true`",
+            ),
+    ])
+}
+
+pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<Finding>> {
+    if !visibility::is_sql_ascii(tx).await? {
+        return Ok(Vec::new());
+    }
+    let text = "the database's encoding is SQL_ASCII, which accepts invalid text";
+    Ok(vec![match visibility::invalid_text(tx, limit).await? {
+        None => {
+            Finding::new(Status::Note, "encoding", format!("{text}; the rows could not be searched for it"))
+        }
+        Some(rows) if rows.is_empty() => Finding::new(Status::Note, "encoding", text),
+        Some(rows) => Finding::new(Status::Warning, "encoding", format!("{text}, as in {}", rows.join(", ")))
+            .remedy("correct the text of these rows before you export or change them"),
+    }])
+}

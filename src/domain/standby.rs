@@ -1,0 +1,34 @@
+//! How far a standby is behind its primary.
+
+use std::fmt;
+use std::time::Duration;
+
+/// A standby that lags by more seconds than this is out of date.
+pub const MAX_LAG_SECONDS: &str = "30";
+
+#[derive(Clone, Copy, Debug)]
+pub struct Standby {
+    /// An upper bound, or `None` if the standby has replayed no transaction since it started.
+    pub lag_seconds: Option<i64>,
+    pub paused: bool,
+}
+
+impl Standby {
+    pub fn is_current(self) -> bool {
+        !self.paused
+            && self.lag_seconds.zip(MAX_LAG_SECONDS.parse().ok()).is_some_and(|(lag, max)| lag <= max)
+    }
+}
+
+impl fmt::Display for Standby {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(if self.paused { "this standby has paused replay and " } else { "this standby " })?;
+        match self.lag_seconds.map(i64::unsigned_abs) {
+            None => f.write_str("has an unknown lag"),
+            Some(0) => f.write_str("is up to date"),
+            Some(lag) => {
+                write!(f, "is up to {} behind", humantime::format_duration(Duration::from_secs(lag)))
+            }
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Decoders for values that are only shown or searched, so that one odd value can't fail a whole statement.
+//!
+//! They lose information. Never write their result back.
+
+use serde_json::value::RawValue;
+use serde_json::{Map, Value};
+use sqlx::error::BoxDynError;
+use sqlx::postgres::{PgTypeInfo, PgValueFormat, PgValueRef};
+use sqlx::{Decode, Postgres, Type, TypeInfo, ValueRef};
+
+/// How many levels of a very deep document keep their structure.
+const LEVELS: usize = 32;
+
+/// Text in which invalid UTF-8 is replaced. A SQL_ASCII database stores any bytes, and its `left()` splits characters.
+///
+/// Use it as `#[sqlx(try_from = "LossyText")]`.
+pub(in crate::store) struct LossyText(Option<String>);
+
+impl Type<Postgres> for LossyText {
+    fn type_info() -> PgTypeInfo {
+        <String as Type<Postgres>>::type_info()
+    }
+
+    fn compatible(found: &PgTypeInfo) -> bool {
+        <String as Type<Postgres>>::compatible(found)
+    }
+}
+
+impl Decode<'_, Postgres> for LossyText {
+    fn decode(value: PgValueRef<'_>) -> Result<Self, BoxDynError> {
+        if value.is_null() {
+            return Ok(Self(None));
+        }
+        Ok(Self(Some(String::from_utf8_lossy(value.as_bytes()?).into_owned())))
+    }
+}
+
+impl From<LossyText> for Option<String> {
+    fn from(text: LossyText) -> Self {
+        text.0
+    }
+}
+
+impl From<LossyText> for String {
+    fn from(text: LossyText) -> Self {
+        text.0.unwrap_or_default()
+    }
+}
+
+/// JSON of any depth. If it nests too deeply for the parser, its lower levels become strings with their JSON text.
+pub(in crate::store) struct AnyDepth(pub Value);
+
+impl Type<Postgres> for AnyDepth {
+    fn type_info() -> PgTypeInfo {
+        <Value as Type<Postgres>>::type_info()
+    }
+
+    fn compatible(found: &PgTypeInfo) -> bool {
+        <Value as Type<Postgres>>::compatible(found)
+    }
+}
+
+impl Decode<'_, Postgres> for AnyDepth {
+    fn decode(value: PgValueRef<'_>) -> Result<Self, BoxDynError> {
+        // Binary jsonb starts with a version byte.
+        let has_version = value.format() == PgValueFormat::Binary && value.type_info().name() == "JSONB";
+        let text =
+            String::from_utf8_lossy(value.as_bytes()?.get(usize::from(has_version)..).unwrap_or_default());
+        Ok(Self(serde_json::from_str(&text).or_else(|_| top_levels(&text, LEVELS))?))
+    }
+}
+
+/// Parses one level at a time. The parser skips a `RawValue` without recursion, however deep it is.
+fn top_levels(json: &str, levels: usize) -> serde_json::Result<Value> {
+    let below = |raw: &RawValue| top_levels(raw.get(), levels - 1);
+    match json.trim_start().chars().next() {
+        Some('{' | '[') if levels == 0 => Ok(Value::String(json.to_owned())),
+        Some('{') => {
+            let fields: std::collections::BTreeMap<String, &RawValue> = serde_json::from_str(json)?;
+            let fields = fields.into_iter().map(|(key, raw)| Ok((key, below(raw)?)));
+            fields.collect::<serde_json::Result<Map<_, _>>>().map(Value::Object)
+        }
+        Some('[') => serde_json::from_str::<Vec<&RawValue>>(json)?.into_iter().map(below).collect(),
+        _ => serde_json::from_str(json),
+    }
+}
