@@ -141,7 +141,7 @@ impl Command {
             Self::Man(command) => command.run(console, Cli::whole()).map(Some),
             Self::Demo(command) => command.run(console, env).map(Some),
             Self::Help(command) => command.run(console, &mut Cli::whole()).map(Some),
-            Self::Runbook(command) => command.run_alone(console, Cli::command()),
+            Self::Runbook(command) => command.run_alone(console, env, Cli::command()),
             _ => Ok(None),
         }
     }

@@ -1,4 +1,5 @@
-//! Times the reports on 10,000,000 outbox rows and 1,000,000 dead letters, on the newest schema.
+//! Times the reports on 10,000,000 outbox rows and 1,000,000 dead letters, and complete scans on a tenth of that. Both
+//! use the newest schema.
 //!
 //! `WHIZBANG_BENCH_URL` names a database that is already filled. It is only read.
 
@@ -36,13 +37,38 @@ const COMMANDS: [&str; 24] = [
     "report --since 3d",
 ];
 
+/// Commands that read everything. Their time limits are long enough to never cut them short.
+const SCANS: [&str; 4] = [
+    "find SO-77 --within 10m",
+    "report --since 3d --within 10m",
+    "report --since 40d --within 10m",
+    "dlq groups -o json",
+];
+
+pub fn scans() {
+    let bench = Bench::start(false);
+    let url = fill(&bench, 1_000_000);
+    println!("{:<36} {:>9}", "command", "median");
+    for line in SCANS {
+        let (_, left_out) = time(&bench, &url, line);
+        assert!(!left_out, "{line} left something out");
+        let took = median((0..runs(9)).map(|_| time(&bench, &url, line).0).collect());
+        println!("{line:<36} {:>6} ms", took.as_millis());
+    }
+}
+
+/// The URL of a database with this many outbox rows.
+fn fill(bench: &Bench, rows: u64) -> String {
+    std::env::var("WHIZBANG_BENCH_URL").unwrap_or_else(|_| {
+        println!("filling: {rows} outbox rows, {} dead letters", rows / 10);
+        bench.create("e", "large", "benches/sql/large.sql", &format!("SET bench.rows = {rows}"));
+        bench.url("large")
+    })
+}
+
 pub fn run() {
     let bench = Bench::start(false);
-    let url = std::env::var("WHIZBANG_BENCH_URL").unwrap_or_else(|_| {
-        println!("filling: 10000000 outbox rows, 1000000 dead letters");
-        bench.create("e", "large", "benches/sql/large.sql", "SET bench.rows = 10000000");
-        bench.url("large")
-    });
+    let url = fill(&bench, 10_000_000);
     println!("{:<36} {:>9}  {:<10}  left something out", "command", "median", "target 1 s");
     for line in COMMANDS {
         let (_, left_out) = time(&bench, &url, line);

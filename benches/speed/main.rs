@@ -8,7 +8,8 @@
 //! `cargo bench -- message overview` measures only commands whose names contain one of the words. `bulk` measures a
 //! large replay (see [`bulk`]); `export` and `groups` read very many dead letters (see [`many`]). `quick` measures
 //! the reads and the replay with a third of the runs, in about 15 minutes.
-//! `large` measures only the reports on ten million rows (see [`large`]), and `fleet` only ten databases at once.
+//! `large` measures only the reports on ten million rows and `scans` only the commands that read every row (see
+//! [`large`]). `fleet` measures only ten databases at once.
 //!
 //! `WHIZBANG_BENCH_ROWS` (1,000,000) sets the number of outbox rows. There are a tenth as many dead letters and
 //! streams.
@@ -43,6 +44,9 @@ fn main() {
     measure::be_quick(quick);
     if words.iter().any(|word| word == "large") {
         return large::run();
+    }
+    if words.iter().any(|word| word == "scans") {
+        return large::scans();
     }
     if words.iter().any(|word| word == "fleet") {
         return fleet::run();

@@ -5,6 +5,7 @@
 
 mod case;
 mod configured;
+mod prospects;
 mod rules;
 mod status;
 mod wording;
@@ -17,6 +18,7 @@ use serde::{Serialize, Serializer};
 
 pub use self::case::{Breaker, Case};
 pub use self::configured::{ExceptionName, Pattern, Rule, StatusCondition};
+pub use self::prospects::Prospects;
 pub use self::rules::RULES;
 use super::tools::glob::Glob;
 

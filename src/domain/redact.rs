@@ -1,21 +1,47 @@
 //! Redacts secrets and personal data from output and records.
 //!
-//! Only key names decide, so a secret under a harmless key or in prose stays. When in doubt, a value is redacted.
-//! Names, postal addresses and phone numbers are always redacted, and the list of secret keys can be extended.
+//! A value is redacted because of its key or its form, in JSON and in free text alike. When in doubt, it is redacted.
+//! Names, postal addresses and phone numbers are recognized only by their keys. The list of secret keys can be extended.
 
+mod assignments;
 pub mod command_line;
+mod formats;
 mod keys;
 mod personal;
+mod text;
 
 use serde_json::Value;
 
 use keys::KeyRules;
+pub use text::redact_formats;
 
 /// Replaces a redacted value.
 pub const REDACTED: &str = "[redacted]";
 
 /// The names that are sensitive unless configured otherwise.
-pub const DEFAULT_KEYS: [&str; 7] = ["password", "token", "secret", "authorization", "ssn", "card", "email"];
+pub const DEFAULT_KEYS: [&str; 21] = [
+    "password",
+    "passwd",
+    "passphrase",
+    "pwd",
+    "psw",
+    "token",
+    "secret",
+    "authorization",
+    "credential",
+    "api-key",
+    "access-key",
+    "account-key",
+    "private-key",
+    "access-signature",
+    "amz-signature",
+    "goog-signature",
+    "ssn",
+    "card",
+    "cvv",
+    "cvc",
+    "email",
+];
 
 /// The maximum depth of JSON embedded in strings. Deeper text is redacted whole if it mentions a sensitive key.
 const MAX_EMBEDDED: usize = 8;
@@ -48,13 +74,18 @@ impl Redactor {
         Self { rules: KeyRules::new(keys) }
     }
 
+    /// A redactor for [`DEFAULT_KEYS`] and these names.
+    pub fn with_defaults(configured: &[String]) -> Self {
+        Self::new(DEFAULT_KEYS.into_iter().chain(configured.iter().map(String::as_str)))
+    }
+
     pub fn is_sensitive(&self, key: &str) -> bool {
         self.rules.matches(key) || personal::matches(key, false)
     }
 
     /// Replaces sensitive values other than null with [`REDACTED`], and returns their number.
     ///
-    /// Also handles JSON embedded in strings, and pairs such as `{"name": "Authorization", "value": ".."}`.
+    /// Also handles free text and JSON in strings, and pairs such as `{"name": "Authorization", "value": ".."}`.
     pub fn redact(&self, value: &mut Value) -> usize {
         self.redact_at(value, Place::default())
     }
@@ -92,7 +123,7 @@ impl Redactor {
     /// Redacts JSON stored as a string, such as a broker body. The text is only rewritten if something matches.
     fn redact_embedded(&self, text: &mut String, place: Place) -> usize {
         if !text.trim_start().starts_with(['{', '[', '"']) {
-            return 0;
+            return self.redact_string(text);
         }
         match serde_json::from_str::<Value>(text) {
             Ok(mut inner) if place.embedded < MAX_EMBEDDED => {
@@ -107,8 +138,15 @@ impl Redactor {
                 REDACTED.clone_into(text);
                 1
             }
-            _ => 0,
+            _ => self.redact_string(text),
         }
+    }
+
+    fn redact_string(&self, text: &mut String) -> usize {
+        let redacted = self.redact_text(text);
+        let changed = redacted != *text;
+        *text = redacted;
+        usize::from(changed)
     }
 }
 

@@ -1,10 +1,12 @@
 //! Error signatures: one short value for .NET errors that differ only in ids, numbers and names.
 //!
-//! Signatures are stored in reports and audit records, so any change to the rules needs a new [`VERSION`]. The tests
-//! pin the values.
+//! Signatures are stored in reports and audit records, so a change to those of English errors needs a new
+//! [`VERSION`]. The tests pin the values.
 
 mod exception;
+mod localized;
 mod scrub;
+mod shape;
 
 use std::fmt;
 use std::str::FromStr;
@@ -13,6 +15,7 @@ use serde::{Serialize, Serializer};
 use sha2::{Digest, Sha256};
 
 use exception::Exception;
+pub use shape::ShapeCache;
 
 /// The version of the rules, part of what is hashed.
 pub const VERSION: u8 = 1;
@@ -70,20 +73,12 @@ pub fn exception_type(text: &str) -> Option<String> {
     Exception::parse(&window(last_error(text))).kind.map(str::to_owned)
 }
 
-/// The types of the exceptions in an error text, the innermost first, each once.
-pub fn exception_types(text: &str) -> Vec<&str> {
-    let mut types: Vec<&str> = Vec::new();
-    for kind in exception::chain(beginning(last_error(text))).into_iter().filter_map(|found| found.kind) {
-        if !types.contains(&kind) {
-            types.push(kind);
-        }
-    }
-    types
-}
-
-/// The exception messages without their frames, innermost first. Text that is not an exception is returned whole.
-pub fn exception_messages(text: &str) -> Vec<&str> {
-    exception::chain(beginning(last_error(text))).into_iter().map(|found| found.message).collect()
+/// The type and message of each exception, innermost first. Text that is not an exception is one message without a type.
+pub fn exceptions(text: &str) -> Vec<(Option<&str>, &str)> {
+    exception::chain(beginning(last_error(text)))
+        .into_iter()
+        .map(|found| (found.kind, found.message))
+        .collect()
 }
 
 fn headline(exception: &Exception<'_>) -> String {

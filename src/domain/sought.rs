@@ -64,6 +64,13 @@ impl SearchText {
         self.whole(&written[1..written.len() - 1])
     }
 
+    /// The longest part that every match contains, in JSON or not, once its ASCII letters are in lower case. It may be
+    /// empty.
+    pub fn plain_part(&self) -> String {
+        let parts = self.text.split(|c: char| !c.is_ascii() || c.is_control() || matches!(c, '"' | '\\'));
+        parts.max_by_key(|part| part.len()).unwrap_or_default().to_ascii_lowercase()
+    }
+
     fn whole(&self, text: &str) -> String {
         let digit = |c: Option<char>| c.is_some_and(|c| c.is_ascii_digit());
         let mut pattern = if digit(self.text.chars().next()) { "(^|[^0-9])" } else { "" }.to_owned();

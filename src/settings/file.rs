@@ -22,6 +22,7 @@ use super::origin::{Origin, Sourced};
 use super::problems::Problems;
 use super::retention::RetentionFile;
 use super::saga::{self, SagaFile};
+use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
 use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
 
@@ -119,6 +120,12 @@ pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> 
         return None;
     }
     Some(configuration.unwrap_or_default())
+}
+
+/// The redactor for a command that does not connect, or `None` if the file is invalid.
+pub fn configured_redactor(env: &Env) -> Option<Redactor> {
+    let configured = load(env, &mut Problems::default())?.redact_keys.map(|keys| keys.value);
+    Some(Redactor::with_defaults(&configured.unwrap_or_default()))
 }
 
 /// Lists the profile names, including the demo's while it runs. An invalid file contributes none.

@@ -38,7 +38,7 @@ pub use check::{Finding, Severity, check};
 pub use demo::demo_config_path;
 pub use describe::SettingRow;
 pub use env::Env;
-pub use file::usable_profiles;
+pub use file::{configured_redactor, usable_profiles};
 pub use file_setting::FileSetting;
 pub use flags::SettingsFlags;
 pub use fleet::{fleet_names, fleet_profiles};

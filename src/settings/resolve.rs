@@ -20,7 +20,7 @@ use super::target::{self, ConnectTarget};
 use super::variables::VARIABLES;
 use crate::domain::invariant::Invariant;
 use crate::domain::judgement::Judge;
-use crate::domain::redact::{DEFAULT_KEYS, Redactor};
+use crate::domain::redact::Redactor;
 use crate::domain::saga::Definition;
 use crate::domain::scope::Scope;
 use crate::error::{Error, Result};
@@ -73,8 +73,7 @@ pub struct Settings {
 impl Settings {
     /// A redactor for the built-in keys and those of the configuration, as far as that could be read.
     pub fn redactor(&self) -> Redactor {
-        let configured = self.redact_keys.shown().value.iter().map(String::as_str);
-        Redactor::new(DEFAULT_KEYS.into_iter().chain(configured))
+        Redactor::with_defaults(&self.redact_keys.shown().value)
     }
 
     /// Whether the profile's environment is `production` or an alias of it, ignoring case.

@@ -69,6 +69,7 @@ mod runbook;
 mod saga;
 mod selection;
 mod service_health;
+mod shared_texts;
 mod side_effects;
 mod stopped;
 mod stream;

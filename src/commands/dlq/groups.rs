@@ -17,7 +17,7 @@ use crate::domain::tools::text::truncate_width;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::store::ReadTx;
-use crate::store::service::dead_letter_groups::{self, Group, Groups};
+use crate::store::service::dead_letter_groups::{self, Details, Group, Groups};
 use crate::store::service::poison;
 use crate::view::{Column, InService, Kind, Lookup, Shape, Summary, short_error};
 
@@ -125,7 +125,8 @@ async fn fetch(
         .read_each(async |tx| {
             let home = tx.capabilities().dead_letter_home().to_owned();
             if !homes.contains_key(&home) {
-                let groups = dead_letter_groups::groups(tx, filter, limit, verdicts).await?;
+                let details = Details { verdicts, first_appearance: true };
+                let groups = dead_letter_groups::groups(tx, filter, limit, details).await?;
                 homes.insert(home.clone(), (groups, with_work.then(FailedByError::new)));
             }
             if let Some((_, Some(work))) = homes.get_mut(&home) {

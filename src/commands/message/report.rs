@@ -8,10 +8,11 @@ use uuid::Uuid;
 use super::show::{TracedMessage, find, of_operation};
 use crate::commands::looks::{LookFlags, ViewedMessages};
 use crate::commands::other_ids;
-use crate::commands::payload::Payload;
+use crate::commands::payload::{Payload, redactor};
 use crate::context::Context;
 use crate::domain::incarnation::Incarnation;
 use crate::domain::printed::command;
+use crate::domain::redact::{Redactor, redact_formats};
 use crate::domain::signature::signature;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
@@ -45,6 +46,7 @@ impl Report {
         }
         let named = self.ids.read(context.console)?;
         let payload = Payload::new(context, false)?;
+        let redactor = redactor(&context.settings)?;
         let (mut texts, mut unknown) = (Vec::new(), named.malformed);
         let mut seen = ViewedMessages::default();
         for id in named.ids {
@@ -59,7 +61,7 @@ impl Report {
                 unknown.push(other.unwrap_or_else(|| other_ids::nothing_known(id)));
             }
             found.iter().for_each(|found| found.mark_seen(&mut seen));
-            texts.extend(found.into_iter().map(|found| text(found, &payload)));
+            texts.extend(found.into_iter().map(|found| text(found, &payload, &redactor)));
         }
         let any_known = !texts.is_empty();
         seen.record(context, &self.look.why(&context.settings)).await;
@@ -82,12 +84,12 @@ pub(super) async fn whole_error(tx: &mut ReadTx<'_>, newest: &Incarnation) -> Re
     Ok(row.whole_error.map(|error| [error].into_iter().chain(stack).collect::<Vec<_>>().join("\n")))
 }
 
-fn text(found: TracedMessage, payload: &Payload) -> String {
+fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String {
     let TracedMessage { service, trace, body, whole_error, .. } = found;
     let mut text = String::new();
     let mut fact = |name: &str, value: Option<String>| {
         if let Some(value) = value {
-            let _ = writeln!(text, "- {name}: {value}");
+            let _ = writeln!(text, "- {name}: {}", redactor.redact_text(&value));
         }
     };
     fact("message", Some(trace.message_id.to_string()));
@@ -111,9 +113,15 @@ fn text(found: TracedMessage, payload: &Payload) -> String {
         "signature of the error",
         dead.as_deref().and_then(signature).map(|signature| signature.to_string()),
     );
-    block(&mut text, "Error", "", dead.as_deref());
+    let redacted = |error: Option<&str>| error.map(|error| redactor.redact_text(error));
+    block(&mut text, "Error", "", redacted(dead.as_deref()).as_deref());
     for row in &trace.work {
-        block(&mut text, &format!("Error of the {}", place(row)), "", row.error.as_deref());
+        block(
+            &mut text,
+            &format!("Error of the {}", place(row)),
+            "",
+            redacted(row.error.as_deref()).as_deref(),
+        );
     }
     let stored = body.map(|body| body.stored).unwrap_or_default();
     for (title, document) in
@@ -122,7 +130,8 @@ fn text(found: TracedMessage, payload: &Payload) -> String {
         match payload.cell(document) {
             Cell::Json(value) => {
                 let pretty = serde_json::to_string_pretty(&value).unwrap_or_default();
-                block(&mut text, title, "json", Some(&pretty));
+                // Keys and numbers can be email addresses and card numbers too.
+                block(&mut text, title, "json", Some(&redact_formats(&pretty)));
             }
             Cell::Text(notice) => block(&mut text, title, "", Some(&notice)),
             _ => {}
@@ -130,7 +139,7 @@ fn text(found: TracedMessage, payload: &Payload) -> String {
     }
     let history = trace.timeline().into_iter().map(|entry| {
         let time = entry.time.map_or_else(|| "-".to_owned(), |time| time.rfc3339());
-        format!("{time}  {}: {}\n", entry.what, entry.detail)
+        format!("{time}  {}: {}\n", entry.what, redactor.redact_text(&entry.detail))
     });
     block(&mut text, "History (UTC)", "", Some(&history.collect::<String>()));
     text

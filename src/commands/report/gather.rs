@@ -15,6 +15,7 @@ use crate::domain::change::Action;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::order::TimeOrder;
 use crate::domain::printed::command;
+use crate::domain::redact::Redactor;
 use crate::domain::signature::{masked, normalized};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::bound::Bound;
@@ -23,7 +24,7 @@ use crate::domain::tools::window::{Series, Window};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::moment::bound;
 use crate::store::record::audit::{self, OperationFilter};
-use crate::store::service::dead_letter_groups;
+use crate::store::service::dead_letter_groups::{self, Details};
 use crate::store::service::incident::{self, Affected};
 use crate::store::service::streams::{self, BlockedFilter};
 use crate::store::{ReadTx, Store};
@@ -63,11 +64,17 @@ impl Report {
         let options = CheckOptions::of(context, DEFAULT_MAX_ATTEMPTS);
         let vitals = Vitals::fetch(&mut context.store, &options).await;
         let database = context.store.target().database.value.clone();
+        let redactor = &context.settings.redactor();
         let mut incidents = Vec::new();
         let mut summed = money::Summed::new();
         for (found, read_at) in services {
-            let mut reader =
-                Reader { store: &mut context.store, service: &found.service, window, gaps: Vec::new() };
+            let mut reader = Reader {
+                store: &mut context.store,
+                service: &found.service,
+                window,
+                redactor,
+                gaps: Vec::new(),
+            };
             if found.partial_view {
                 reader.left_out(
                     Part::DeadLetters,
@@ -99,6 +106,7 @@ impl Report {
                 left_out: reader.gaps,
             });
         }
+        incidents.iter_mut().for_each(|incident| incident.redact(redactor));
         Ok(incidents)
     }
 }
@@ -108,6 +116,8 @@ pub(super) struct Reader<'r> {
     store: &'r mut Store,
     service: &'r str,
     pub window: &'r Window,
+    /// For errors, which must be redacted before they are normalized: that breaks up tokens and checksums.
+    redactor: &'r Redactor,
     gaps: Vec<Gap>,
 }
 
@@ -140,7 +150,7 @@ impl Reader<'_> {
                 format!("Could not read {what}: {error}")
             }
             // Mask the error, because the server may quote a value from a row in it.
-            Some(_) => format!("Could not read {what}: {}", masked(error)),
+            Some(_) => format!("Could not read {what}: {}", masked(&self.redactor.redact_text(error))),
         };
         self.gaps.push(Gap { part, why, failed: status != Some(ExitStatus::Schema) });
     }
@@ -205,12 +215,12 @@ impl Reader<'_> {
         let filter = DeadLetterFilter { messages, ..DeadLetterFilter::default() };
         let found = self
             .read(Part::Errors, "the errors", async |tx| {
-                dead_letter_groups::groups(tx, &filter, LISTED, false).await
+                dead_letter_groups::groups(tx, &filter, LISTED, Details::default()).await
             })
             .await?;
         let rows = found.groups.into_iter().map(|group| ErrorGroup {
             signature: group.signature.map(|signature| signature.to_string()),
-            error: group.error.as_deref().map(normalized).unwrap_or_default(),
+            error: normalized(&self.redactor.redact_text(&group.error.unwrap_or_default())),
             count: group.count,
             needs_you: group.needs_you,
             first_seen: group.oldest,

@@ -2,6 +2,7 @@
 
 use uuid::Uuid;
 
+use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::window::{Series, Window};
@@ -129,6 +130,25 @@ impl Source {
 }
 
 impl Incident {
+    /// Redacts the texts that come from rows or from people, because a report is made to be shared.
+    pub(super) fn redact(&mut self, redactor: &Redactor) {
+        let mut texts: Vec<&mut String> = Vec::new();
+        for affected in self.tenants.iter_mut().chain(&mut self.customers).flat_map(|list| &mut list.rows) {
+            texts.extend(affected.tenant.iter_mut().chain(&mut affected.customer));
+        }
+        for change in self.changes.iter_mut().flatten() {
+            texts.extend([&mut change.actor, &mut change.reason].into_iter().chain(&mut change.ticket));
+        }
+        for task in self.needs.iter_mut().flatten() {
+            texts.extend([&mut task.text, &mut task.command]);
+        }
+        texts.extend(self.money.iter_mut().filter_map(|sum| sum.currency.as_mut()));
+        texts.extend(self.left_out.iter_mut().map(|gap| &mut gap.why));
+        for text in texts {
+            *text = redactor.redact_text(text);
+        }
+    }
+
     /// The name, such as `orders on shop`. The profile is added if it differs from both names.
     pub fn name(&self) -> String {
         let profile = self.profile.as_ref().filter(|name| **name != self.service && **name != self.database);

@@ -21,6 +21,7 @@ use std::time::Duration;
 use clap::Args;
 
 use crate::context::Context;
+use crate::domain::redact::Redactor;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{ExitStatus, Result};
 use crate::fleet::Fleet;
@@ -80,7 +81,7 @@ impl Report {
         let missing = fleet
             .failures()
             .map(|(profile, error)| format!("{profile} did not answer: {}", error.with_causes()));
-        let missing: Vec<String> = missing.collect();
+        let missing: Vec<String> = missing.map(|text| Redactor::default().redact_text(&text)).collect();
         self.print(fleet.console, &incidents, &missing)
     }
 

@@ -10,14 +10,13 @@ use super::process::Launcher;
 use super::steps::Steps;
 use crate::commands::running_alone::AloneFlags;
 use crate::context::Context;
-use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
 use crate::domain::shell::quote_argument;
 use crate::domain::tools::duration;
 use crate::domain::tools::text::contains_control;
 use crate::error::{Error, ExitStatus, Result};
-use crate::settings::{PARENT_OPERATION, PARENT_SERVER};
+use crate::settings::{Env, PARENT_OPERATION, PARENT_SERVER, configured_redactor};
 use crate::ui::Console;
 
 #[derive(Args, Clone, Debug)]
@@ -54,7 +53,12 @@ const EXAMPLE: &str = include_str!("example.toml");
 
 impl RunbookArgs {
     /// Handles `--example` and `--check`, which need no database.
-    pub fn run_alone(&self, console: &mut Console, program: clap::Command) -> Result<Option<ExitStatus>> {
+    pub fn run_alone(
+        &self,
+        console: &mut Console,
+        env: &Env,
+        program: clap::Command,
+    ) -> Result<Option<ExitStatus>> {
         if self.example {
             console.print(EXAMPLE)?;
             return Ok(Some(ExitStatus::Ok));
@@ -64,11 +68,15 @@ impl RunbookArgs {
         }
         let book = file::read(self.file(), program)?;
         console.note(&format!("runbook {} is right: {} steps", book.name, book.steps.len()));
+        let Some(redactor) = configured_redactor(env) else {
+            console.warn(
+                "the steps are not shown, because the configuration that says what to redact is invalid",
+            );
+            return Ok(Some(ExitStatus::Ok));
+        };
         for (number, step) in (1..).zip(&book.steps) {
-            let words: Vec<String> = redact_argv(&step.run, &Redactor::default())
-                .iter()
-                .map(|word| quote_argument(word))
-                .collect();
+            let words: Vec<String> =
+                redact_argv(&step.run, &redactor).iter().map(|word| quote_argument(word)).collect();
             console.note(&format!("  {number}. {}: whizbang {}", step.name, words.join(" ")));
         }
         console.note("`--dry-run` instead of `--check` shows what it would change now");

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use super::{Limits, status};
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::signature::{self, ErrorSignature, exception_messages, signature};
+use crate::domain::signature::{self, ErrorSignature, signature};
 use crate::domain::tools::instant::Instant;
 
 /// The state of a dependency's circuit breaker.
@@ -50,16 +50,24 @@ impl<'a> Case<'a> {
     /// A case with only an error text.
     pub fn of(error: Option<&'a str>, now: Instant) -> Self {
         let error = error.filter(|text| !text.trim().is_empty());
-        let messages = error.map(exception_messages).unwrap_or_default();
-        let messages: Rc<[String]> = messages.into_iter().map(str::to_ascii_lowercase).collect();
+        let chain = error.map(signature::exceptions).unwrap_or_default();
+        let messages: Rc<[String]> = chain.iter().map(|(_, message)| message.to_ascii_lowercase()).collect();
+        let status =
+            chain.iter().zip(&*messages).find_map(|((kind, _), message)| status::status(*kind, message));
+        let mut exceptions = Vec::new();
+        for kind in chain.into_iter().filter_map(|(kind, _)| kind) {
+            if !exceptions.contains(&kind) {
+                exceptions.push(kind);
+            }
+        }
         Self {
             message_type: None,
             reason: None,
             attempts: None,
             error,
-            status: status::status(&messages),
+            status,
             messages,
-            exceptions: error.map(signature::exception_types).unwrap_or_default(),
+            exceptions,
             signature: error.and_then(signature),
             dead: false,
             once: false,

@@ -129,9 +129,16 @@ impl Rule {
         TriedRule { rule: self.name.clone(), configured: true, judgement, about }
     }
 
+    pub(super) fn is_contained_in(&self, error: &str) -> bool {
+        self.error_contains.iter().any(|part| error.contains(part.as_str()))
+    }
+
+    pub(super) fn is_matched_by(&self, error: &str) -> bool {
+        self.error_matches.iter().any(|pattern| pattern.0.is_match(error))
+    }
+
     /// The key of the first condition that does not match.
     fn different(&self, case: &Case<'_>) -> Option<&'static str> {
-        let text = |part: &dyn Fn(&str) -> bool| case.error.is_some_and(part);
         let conditions: [(&'static str, bool, bool); 7] = [
             ("message_type", self.message_types.is_empty(), {
                 case.message_type.is_some_and(|name| self.message_types.iter().any(|glob| glob.matches(name)))
@@ -148,10 +155,10 @@ impl Rule {
                 case.exceptions.iter().any(|kind| self.exceptions.iter().any(|name| name.admits(kind)))
             }),
             ("error_contains", self.error_contains.is_empty(), {
-                text(&|error| self.error_contains.iter().any(|part| error.contains(part.as_str())))
+                case.error.is_some_and(|error| self.is_contained_in(error))
             }),
             ("error_matches", self.error_matches.is_empty(), {
-                text(&|error| self.error_matches.iter().any(|pattern| pattern.0.is_match(error)))
+                case.error.is_some_and(|error| self.is_matched_by(error))
             }),
             ("signature", self.signatures.is_empty(), {
                 case.signature.is_some_and(|signature| self.signatures.contains(&signature))

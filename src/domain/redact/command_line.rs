@@ -7,9 +7,6 @@ const ADDRESS_OPTIONS: [&str; 2] = ["--database-url", "--url"];
 /// URL parameters that often contain `@`. Anywhere else, `@` is assumed to end a password.
 const PARAMETERS_WITH_AT: [&str; 4] = ["user", "dbname", "options", "application_name"];
 
-/// Abbreviations that drivers use for a password.
-const SHORT_FOR_PASSWORD: [&str; 2] = ["pwd", "psw"];
-
 /// Makes arguments safe to record.
 ///
 /// Redacts passwords in URLs, values of sensitive options (`--x-token VALUE`, `--x-token=VALUE`), and assignments to
@@ -53,10 +50,7 @@ pub fn redact_url(url: &str) -> String {
     if url.split_once("://").is_some_and(|(scheme, _)| !scheme.contains('=')) {
         return redact_address(url);
     }
-    let lower = url.to_lowercase();
-    let has_secret = Redactor::default().rules.occur_in(url)
-        || url.contains('@')
-        || SHORT_FOR_PASSWORD.iter().any(|name| lower.contains(name));
+    let has_secret = Redactor::default().rules.occur_in(url) || url.contains('@');
     if has_secret { REDACTED.to_owned() } else { url.to_owned() }
 }
 
@@ -75,11 +69,7 @@ fn redact_address(url: &str) -> String {
         .split('&')
         .map(|parameter| match parameter.split_once('=') {
             // An encoded name could hide a sensitive one.
-            Some((key, _))
-                if redactor.is_sensitive(key)
-                    || key.contains('%')
-                    || SHORT_FOR_PASSWORD.contains(&key.to_lowercase().as_str()) =>
-            {
+            Some((key, _)) if redactor.is_sensitive(key) || key.contains('%') => {
                 format!("{key}={REDACTED}")
             }
             _ => parameter.to_owned(),
@@ -89,7 +79,7 @@ fn redact_address(url: &str) -> String {
 }
 
 /// Finds the `@` that ends the user and password.
-fn end_of_user(rest: &str) -> Option<usize> {
+pub(super) fn end_of_user(rest: &str) -> Option<usize> {
     let last = rest.rfind('@')?;
     let authority = &rest[..rest.find(['/', '?', '#']).unwrap_or(rest.len())];
     if authority.contains('@') || last < authority.len() {

@@ -2,6 +2,8 @@
 //!
 //! Any other text becomes a message without type or frames.
 
+use super::localized;
+
 /// Precedes an inner exception.
 const ARROW: &str = "---> ";
 /// Ends the frames of an inner exception.
@@ -47,11 +49,18 @@ fn innermost_start(text: &str) -> Option<usize> {
     if !text.contains(ARROW) {
         return None;
     }
-    let innermost = text.find(END_OF_INNER).map_or(text, |end| &text[..end]);
+    let end = text.find(END_OF_INNER).or_else(|| find_line(text, localized::ends_inner_exception));
+    let innermost = end.map_or(text, |end| &text[..end]);
     innermost
         .rmatch_indices(ARROW)
-        .map(|(at, arrow)| at + arrow.len())
+        .map(|(at, _)| after_arrow(innermost, at))
         .find(|at| split_kind(without_number(&innermost[*at..])).0.is_some())
+}
+
+/// Where the exception begins that follows the arrow at `at`.
+fn after_arrow(text: &str, at: usize) -> usize {
+    let start = at + ARROW.len();
+    start + localized::label_length(&text[start..])
 }
 
 /// The maximum number of exceptions parsed from one text.
@@ -60,7 +69,7 @@ const MAX_EXCEPTIONS: usize = 50;
 /// All exceptions of a text, the innermost first, then outwards from the end of the text.
 pub(super) fn chain(text: &str) -> Vec<Exception<'_>> {
     let innermost = Exception::parse(text);
-    let starts = text.match_indices(ARROW).map(|(at, arrow)| at + arrow.len());
+    let starts = text.match_indices(ARROW).map(|(at, _)| after_arrow(text, at));
     let others = std::iter::once(0).chain(starts).take(MAX_EXCEPTIONS).map(|at| {
         let text = without_number(&text[at..]).trim_start();
         let message_end = end_of_message(text);
@@ -91,20 +100,28 @@ fn split_near<'a>(text: &'a str, separator: &str) -> Option<(&'a str, &'a str)> 
 
 /// Where the first frame, end mark or further exception begins.
 fn end_of_message(text: &str) -> usize {
-    let mut position = 0;
-    for line in text.split_inclusive('\n') {
+    let ends_message = |line: &str| {
         let trimmed = line.trim_start();
         let indented = trimmed.len() < line.len();
-        if position > 0
-            && ((indented && trimmed.starts_with("at "))
-                || trimmed.starts_with("--- End of ")
-                || trimmed.starts_with(ARROW))
-        {
-            return position;
+        (indented && trimmed.starts_with("at "))
+            || trimmed.starts_with("--- End of ")
+            || trimmed.starts_with(ARROW)
+            || localized::method(line).is_some()
+            || localized::ends_inner_exception(line)
+    };
+    find_line(text, ends_message).unwrap_or(text.len())
+}
+
+/// Where the first line that passes the test begins. The text's first line is not tested.
+fn find_line(text: &str, test: impl Fn(&str) -> bool) -> Option<usize> {
+    let mut position = 0;
+    for line in text.split_inclusive('\n') {
+        if position > 0 && test(line) {
+            return Some(position);
         }
         position += line.len();
     }
-    position
+    None
 }
 
 /// Splits `Some.Type: message`, `Some.Type (0x80004005): message` and `Some.Type`.
@@ -139,7 +156,7 @@ fn method(line: &str) -> Option<String> {
     if trimmed.len() == line.len() {
         return None;
     }
-    let call = trimmed.strip_prefix("at ")?;
+    let Some(call) = trimmed.strip_prefix("at ") else { return localized::method(line).map(demangled) };
     let name = call[..call.find(['(', '[']).unwrap_or(call.len())].trim_end();
     let file = name.match_indices(' ').find(|(at, _)| name[*at..].starts_with(" in "));
     let name = file.map_or(name, |(at, _)| &name[..at]);

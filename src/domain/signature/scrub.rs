@@ -2,13 +2,28 @@
 //!
 //! This is part of signature version 1: any change here changes signatures.
 
+use super::localized::is_east_asian;
+
 /// How many characters of a message are read, and how many are kept.
-const LOOKED_AT: usize = 4_096;
+pub(super) const LOOKED_AT: usize = 4_096;
 const KEPT: usize = 400;
 /// A run of at least this many letters and digits counts as an id, if it has three digits or more.
 const ID_LENGTH: usize = 16;
 
-const PAIRS: [(char, char); 6] = [('\'', '\''), ('"', '"'), ('`', '`'), ('“', '”'), ('‘', '’'), ('«', '»')];
+/// Each opening quotation mark, with the marks that can close it.
+const QUOTES: [(char, &[char]); 11] = [
+    ('\'', &['\'']),
+    ('"', &['"']),
+    ('`', &['`']),
+    ('“', &['”']),
+    ('‘', &['’']),
+    ('«', &['»']),
+    ('»', &['«']),
+    ('„', &['“', '”', '"']),
+    ('‚', &['‘', '’']),
+    ('「', &['」']),
+    ('『', &['』']),
+];
 
 /// Returns the message on one line. Numbers and ids become `<n>` or `<id>`. Quoted text, URLs, network addresses, paths
 /// and e-mail addresses become `<quoted>`, `<url>`, `<address>`, `<path>` and `<email>`.
@@ -25,7 +40,7 @@ pub(super) fn scrub(message: &str) -> String {
                 result.push(' ');
             }
             at += 1;
-        } else if let Some(end) = end_of_quoted(&chars, at, &mut unclosed) {
+        } else if let Some(end) = end_of_quoted(&chars, at, &result, &mut unclosed) {
             result.push_str("<quoted>");
             at = end;
         } else if is_delimiter(c) {
@@ -41,17 +56,22 @@ pub(super) fn scrub(message: &str) -> String {
     result[..end].trim_end().to_owned()
 }
 
-/// Finds the end of the quoted text that starts at `at`. A quote inside a word is an apostrophe.
-fn end_of_quoted(chars: &[char], at: usize, unclosed: &mut String) -> Option<usize> {
-    let (open, close) = *PAIRS.iter().find(|(open, _)| *open == chars[at])?;
-    let inside_word = at.checked_sub(1).is_some_and(|before| chars[before].is_alphanumeric());
-    if inside_word || unclosed.contains(open) {
+/// Finds the end of the quoted text that starts at `at`. `scrubbed` is the result so far.
+fn end_of_quoted(chars: &[char], at: usize, scrubbed: &str, unclosed: &mut String) -> Option<usize> {
+    let (open, closing) = *QUOTES.iter().find(|(open, _)| *open == chars[at])?;
+    let is_bracket = matches!(open, '「' | '『');
+    let is_arrow = open == '»' && chars.get(at + 1).is_none_or(|c| c.is_whitespace());
+    if (follows_word(chars, at) && !is_bracket) || is_arrow || unclosed.contains(open) {
         return None;
     }
+    // An English message may have East Asian letters inside its quotes, but hardly before them.
+    let unspaced = scrubbed.is_empty() || scrubbed.contains(is_east_asian);
+    let continues_word = |c: char| c.is_alphanumeric() && !(unspaced && is_east_asian(c));
     let closes = |position: usize| {
+        let mark = chars[position];
         // A doubled quote is part of the text.
-        chars[position] == close
-            && !chars.get(position + 1).is_some_and(|c| c.is_alphanumeric() || *c == close)
+        closing.contains(&mark)
+            && (is_bracket || !chars.get(position + 1).is_some_and(|c| continues_word(*c) || *c == mark))
     };
     let end = (at + 1..chars.len()).find(|position| closes(*position));
     if end.is_none() {
@@ -60,9 +80,16 @@ fn end_of_quoted(chars: &[char], at: usize, unclosed: &mut String) -> Option<usi
     end.map(|end| end + 1)
 }
 
+/// Whether the mark at `at` is attached to the word before it, like an apostrophe.
+fn follows_word(chars: &[char], at: usize) -> bool {
+    let possessive = matches!(chars[at..], ['\'' | '’', 's', ' ', ..]);
+    chars[..at].last().is_some_and(|c| c.is_alphanumeric() && (possessive || !is_east_asian(*c)))
+}
+
 fn is_delimiter(c: char) -> bool {
     matches!(c, '(' | ')' | '[' | ']' | '{' | '}' | '<' | '>' | ',' | ';' | '=' | '|')
-        || PAIRS.iter().any(|(open, close)| *open == c || *close == c)
+        || matches!(c, '\'' | '"' | '`')
+        || (!c.is_ascii() && QUOTES.iter().any(|(open, close)| *open == c || close.contains(&c)))
 }
 
 /// Finds the end of a word. A URL runs to the next white space, quote or closing bracket, because it may contain `=`
@@ -83,7 +110,7 @@ fn end_of_word(chars: &[char], start: usize) -> usize {
             '"' | '\'' | '>' | ')' | ']' if address => false,
             _ if address => true,
             ',' => neighbours(char::is_ascii_digit),
-            '\'' | '’' => neighbours(|c| c.is_alphanumeric()),
+            '\'' | '’' => neighbours(|c| c.is_alphanumeric()) && follows_word(chars, end),
             c => !is_delimiter(c),
         };
         if !joins {

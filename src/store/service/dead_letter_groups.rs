@@ -1,6 +1,6 @@
 //! Groups dead letters by error signature.
 //!
-//! Signatures are computed here, once per distinct text. The database does the rest, so we never hold all rows or all
+//! Signatures are computed here, once per shape of text. The database does the rest, so we never hold all rows or all
 //! texts in memory.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -17,7 +17,7 @@ use crate::domain::dead_letter::is_build;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::judgement::Verdict;
 use crate::domain::recovery_policy::recoveries;
-use crate::domain::signature::{ErrorSignature, exception_type, signature};
+use crate::domain::signature::{ErrorSignature, ShapeCache, exception_type, signature};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
@@ -60,6 +60,14 @@ pub struct Group {
     pub fingerprints: Vec<String>,
     /// Counts by verdict, most frequent first. Empty unless requested.
     pub verdicts: Vec<(Verdict, i64)>,
+}
+
+/// The fields of a [`Group`] that take extra work.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Details {
+    pub verdicts: bool,
+    /// `new_in` and `is_new`, for which dead letters outside the filter must be read too.
+    pub first_appearance: bool,
 }
 
 /// The groups with the most dead letters.
@@ -140,13 +148,17 @@ pub async fn groups(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     limit: i64,
-    with_verdicts: bool,
+    details: Details,
 ) -> Result<Groups> {
     tx.capabilities().require_dead_letters()?;
     let is_cut = parts::narrow_dead_letters(tx, filter).await?;
     // Finding where an error first appeared takes all dead letters, however few pass the filter.
-    let only_passing = is_cut || (filter.narrows() && parts::bound(tx, Part::DeadLetters).is_some());
-    let (admitted, mut verdicts) = judged::dead_letters(tx, filter, with_verdicts).await?;
+    let too_many = is_cut || (filter.narrows() && parts::bound(tx, Part::DeadLetters).is_some());
+    if too_many && details.first_appearance {
+        parts::leave_out(tx, "which errors are new");
+    }
+    let only_passing = too_many || !details.first_appearance;
+    let (admitted, mut verdicts) = judged::dead_letters(tx, filter, details.verdicts).await?;
     let mut known: HashMap<Option<ErrorSignature>, FirstAppearance> = HashMap::new();
     // A text is returned once for each generation it appeared in.
     let mut numbers: HashMap<i64, i32> = HashMap::new();
@@ -156,15 +168,15 @@ pub async fn groups(
     let mut generations: BTreeMap<String, Instant> = BTreeMap::new();
     let sql = FIRSTS;
     let firsts = if only_passing {
-        parts::leave_out(tx, "which errors are new");
         filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
     } else {
         filters::unfiltered(sql, tx)
     };
+    let mut signatures = ShapeCache::default();
     tx.each("look at the errors", firsts.bind(ERROR_TEXT).bind(types), |row: TextRow| {
         let first = generations.entry(row.generation.clone()).or_insert(row.first_at);
         *first = row.first_at.min(*first);
-        let found = row.text.as_deref().and_then(signature);
+        let found = row.text.as_deref().and_then(|text| signatures.get(text, (), || signature(text)));
         let number = i32::try_from(known.len()).unwrap_or(i32::MAX);
         let group = known.entry(found).or_insert_with(|| FirstAppearance {
             number,

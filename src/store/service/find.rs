@@ -199,8 +199,12 @@ pub async fn search(
         if left.is_zero() {
             return Ok(searched);
         }
-        let next =
-            statement(sql).bind(before).bind(portion).bind(sought.pattern()).bind(sought.pattern_in_json());
+        let next = statement(sql)
+            .bind(before)
+            .bind(portion)
+            .bind(sought.pattern())
+            .bind(sought.pattern_in_json())
+            .bind(sought.plain_part());
         let next = match scheduled {
             Some(scheduled) => next.bind(scheduled),
             None => next,

@@ -16,9 +16,9 @@ use super::parts::{self, Part};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::judgement::{Case, Judge, Judgement, Verdict};
+use crate::domain::judgement::{Case, Judge, Judgement, Prospects, Verdict};
 use crate::domain::message::at_most_once;
-use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::signature::{ErrorSignature, ShapeCache, signature};
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
@@ -192,32 +192,23 @@ struct JudgedCases {
 }
 
 impl JudgedCases {
-    fn take(&mut self, row: &CaseRow, case: &Case<'_>, asked: &CaseRequest<'_>) {
+    fn take(&mut self, row: CaseRow, prospects: Prospects, asked: &CaseRequest<'_>) {
+        let Prospects { signature, verdict, if_once, if_repeated } = prospects;
         let filter = asked.filter;
-        if !filter.admits_signature(case.signature) {
+        if !filter.admits_signature(signature) {
             return;
         }
-        if !asked.judges() {
-            self.keys.push(row.key.clone());
-            return;
-        }
-        let judge = &filter.judge;
-        let verdict = judge.judge(case).map(|judgement| judgement.verdict);
         if let Some(verdict) = verdict {
-            *self.verdicts.entry(case.signature).or_default().entry(verdict).or_default() += row.count;
+            *self.verdicts.entry(signature).or_default().entry(verdict).or_default() += row.count;
         }
-        if filter.admits_verdict(verdict) {
-            self.keys.push(row.key.clone());
-        }
-        let turned = |other: Case<'_>, more: i64| {
-            let turned = judge.judge(&other).map(|judgement| judgement.verdict);
-            (turned != verdict).then_some(Exception { signature: case.signature, more, verdict, turned })
+        let exception = |(more, turned)| {
+            (turned != verdict).then(|| (row.key.clone(), Exception { signature, more, verdict, turned }))
         };
-        let once = turned(Case { once: true, ..case.clone() }, 0);
-        self.once.extend(once.map(|exception| (row.key.clone(), exception)));
-        let Some(more) = judge.turns_at(case) else { return };
-        let often = turned(Case { before: case.before + more, ..case.clone() }, more);
-        self.repeated.extend(often.map(|exception| (row.key.clone(), exception)));
+        self.once.extend(exception((0, if_once)));
+        self.repeated.extend(if_repeated.and_then(exception));
+        if filter.is_judged() && filter.admits_verdict(verdict) {
+            self.keys.push(row.key);
+        }
     }
 
     fn admitted(&self, filter: &MessageFilter) -> Admitted {
@@ -290,8 +281,16 @@ async fn judged(
         return Ok(found);
     }
     let now = tx.now();
+    let (judge, mut cache) = (&asked.filter.judge, ShapeCache::default());
     tx.each("look at the errors", all, |row: CaseRow| {
-        found.take(&row, &row.case(dead, now), &asked);
+        let error = row.error.as_deref().unwrap_or_default();
+        let context =
+            (row.failure_reason, row.attempts, row.message_type.clone(), judge.text_conditions(error));
+        let prospects = cache.get(error, context, || match asked.judges() {
+            true => judge.prospects(&row.case(dead, now)),
+            false => Prospects { signature: signature(error), ..Prospects::default() },
+        });
+        found.take(row, prospects, &asked);
     })
     .await?;
     if !found.repeated.is_empty() {

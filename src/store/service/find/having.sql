@@ -1,10 +1,16 @@
 -- Returns the rows of the batch that contain the text. There is always at least one row, which gives the batch's size
--- and where the next batch starts.
-SELECT seen.count AS seen, seen.last, hit.id, hit.stream_id, hit.message_type, hit.at, left(hit.error, 4000) AS error,
-       hit.body, hit.metadata, hit.scope
-FROM (SELECT (SELECT count(*) FROM next) AS count, (SELECT n.id FROM next AS n ORDER BY n.id LIMIT 1) AS last) AS seen
-LEFT JOIN LATERAL (
-    SELECT n.*
+-- and where the next batch starts. Only hits are copied, and a plain search spares most rows the regular expressions.
+, searched AS MATERIALIZED (
+    SELECT n.id AS position, hit.*
     FROM next AS n
-    WHERE n.error COLLATE "default" ~* $3 OR n.body::text ~* $4 OR n.metadata::text ~* $4 OR n.scope::text ~* $4
-) AS hit ON true
+    LEFT JOIN LATERAL (
+        SELECT n.id, n.stream_id, n.message_type, n.at, left(n.error, 4000) AS error, n.body, n.metadata, n.scope
+        WHERE ($5 = '' OR strpos(lower(concat(n.error, n.body, n.metadata, n.scope) COLLATE "C"), $5) > 0)
+          AND (n.error COLLATE "default" ~* $3 OR n.body::text ~* $4 OR n.metadata::text ~* $4 OR n.scope::text ~* $4)
+        OFFSET 0
+    ) AS hit ON true
+)
+SELECT seen.count AS seen, seen.last, hit.id, hit.stream_id, hit.message_type, hit.at, hit.error,
+       hit.body, hit.metadata, hit.scope
+FROM (SELECT (SELECT count(*) FROM searched) AS count, (SELECT s.position FROM searched AS s ORDER BY 1 LIMIT 1) AS last) AS seen
+LEFT JOIN searched AS hit ON hit.id IS NOT NULL

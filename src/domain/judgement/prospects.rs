@@ -1,0 +1,33 @@
+//! What counts and filters need to know of a case that stands for many rows.
+
+use super::{Case, Judge, Verdict};
+use crate::domain::signature::ErrorSignature;
+
+/// The verdict on a case, and the other verdicts that single rows of it may get.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Prospects {
+    pub signature: Option<ErrorSignature>,
+    pub verdict: Option<Verdict>,
+    /// The verdict on an at-most-once message.
+    pub if_once: Option<Verdict>,
+    /// How many earlier tries with the same error may change the verdict, and to what.
+    pub if_repeated: Option<(i64, Option<Verdict>)>,
+}
+
+impl Judge {
+    pub fn prospects(&self, case: &Case<'_>) -> Prospects {
+        let verdict = |case: &Case<'_>| self.judge(case).map(|judgement| judgement.verdict);
+        let repeated = |more| (more, verdict(&Case { before: case.before + more, ..case.clone() }));
+        Prospects {
+            signature: case.signature,
+            verdict: verdict(case),
+            if_once: verdict(&Case { once: true, ..case.clone() }),
+            if_repeated: self.turns_at(case).map(repeated),
+        }
+    }
+
+    /// Which text conditions of the configured rules hold. Unlike all others, they can depend on any number in the text.
+    pub fn text_conditions(&self, error: &str) -> Vec<[bool; 2]> {
+        self.rules.iter().map(|rule| [rule.is_contained_in(error), rule.is_matched_by(error)]).collect()
+    }
+}

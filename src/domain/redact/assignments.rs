@@ -1,0 +1,80 @@
+//! Finds the values of sensitive keys in free text: `Password=..;`, `"apiKey": ".."`, `?sig=..`, `<cvv>..</cvv>`.
+
+use std::ops::Range;
+
+use super::Redactor;
+
+/// The longest key that is looked at, in characters.
+const MAX_KEY: usize = 80;
+/// URL parameters that hold a credential, but whose names are too common to be sensitive elsewhere.
+const URL_PARAMETERS: [&str; 4] = ["sig", "signature", "key", "code"];
+/// What ends a value without quotes. A space does not, because passwords and names may contain one.
+const VALUE_ENDS: [&str; 5] = [";", ", ", "\n", "\r", " ---> "];
+
+/// If the character at `at` separates a sensitive key from its value, returns the range of the value.
+pub(super) fn value_after(text: &str, at: usize, redactor: &Redactor) -> Option<Range<usize>> {
+    let separator = text[at..].chars().next().filter(|c| matches!(c, '=' | ':' | '：' | '>'))?;
+    let (before, key) = split_key(&text[..at]);
+    let rest = text[at + separator.len_utf8()..].trim_start_matches([' ', '\t']);
+    let in_url = separator == '=' && before.ends_with(['?', '&']);
+    let sensitive = match separator {
+        '=' => redactor.is_sensitive(key) || in_url && URL_PARAMETERS.contains(&&*key.to_ascii_lowercase()),
+        '>' => before.ends_with('<') && redactor.is_sensitive(key),
+        _ => !is_code(key) && redactor.is_sensitive(key),
+    };
+    if !sensitive {
+        return None;
+    }
+    let value = match separator {
+        '>' => 0..rest.find(&format!("</{key}>"))?,
+        _ if in_url => 0..rest.find(|c: char| c.is_whitespace() || "&\"'".contains(c)).unwrap_or(rest.len()),
+        _ => quoted(rest).unwrap_or_else(|| 0..unquoted_length(rest)),
+    };
+    let start = text.len() - rest.len();
+    Some(start + value.start..start + value.end)
+}
+
+/// Splits off the key at the end of a text. It may be in quotes or, as in PostgreSQL's messages, in parentheses.
+fn split_key(text: &str) -> (&str, &str) {
+    let text = text.trim_end_matches([' ', '"', '\'', '\\', ')', ']']);
+    let is_part = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
+    let start = text.char_indices().rev().take(MAX_KEY).take_while(|(_, c)| is_part(*c)).last();
+    text.split_at(start.map_or(text.len(), |(at, _)| at))
+}
+
+/// Whether this is a type or file in a stack trace, as in `SecurityTokenException: ..` and `Token.cs:line 5`.
+fn is_code(key: &str) -> bool {
+    ["Exception", ".cs", ".vb", ".fs"].iter().any(|end| key.ends_with(end))
+}
+
+/// The inside of the quotes that a text begins with. Without a closing quote, it is the rest of the text.
+fn quoted(text: &str) -> Option<Range<usize>> {
+    // JSON inside a JSON string has its quotes escaped.
+    let quote = ["\"", "'", "\\\""].into_iter().find(|quote| text.starts_with(quote))?;
+    let mut at = quote.len();
+    while let Some(c) = text[at..].chars().next() {
+        match text[at..].strip_prefix(quote) {
+            // Connection strings double a quote that is part of the value.
+            Some(after) if after.starts_with(quote) => at += 2 * quote.len(),
+            Some(_) => break,
+            None if c == '\\' => at += 1 + text[at + 1..].chars().next().map_or(0, char::len_utf8),
+            None => at += c.len_utf8(),
+        }
+    }
+    Some(quote.len()..at)
+}
+
+/// The length of a value without quotes. One that begins with a bracket runs at least to the matching bracket.
+fn unquoted_length(text: &str) -> usize {
+    let bracketed = text.starts_with(['{', '[', '(']);
+    let mut depth = 0_usize;
+    for (at, c) in text.char_indices() {
+        match c {
+            '{' | '[' | '(' if bracketed => depth += 1,
+            '}' | ']' | ')' if depth > 0 => depth -= 1,
+            _ if depth == 0 && VALUE_ENDS.iter().any(|end| text[at..].starts_with(end)) => return at,
+            _ => {}
+        }
+    }
+    text.len()
+}

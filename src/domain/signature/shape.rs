@@ -1,0 +1,155 @@
+//! Saves work on error texts that differ only in numbers and ids.
+//!
+//! In an outage most errors are alike but not equal. Texts of one shape have the same signature and the same verdict
+//! under the built-in rules, so only the first has to be parsed. A new rule that reads a number must keep it here.
+
+use std::collections::BTreeMap;
+
+/// Only this many bytes are blanked, because a message is cut off after as many characters, even within an id.
+const BLANKED: usize = super::scrub::LOOKED_AT;
+const BLANK_UUID: &str = "00000000-0000-0000-0000-000000000000";
+/// How much memory a cache may use, and what an entry takes besides its text.
+const BUDGET: usize = 8 << 20;
+const ENTRY: usize = 200;
+
+/// Remembers a value for each shape of error text and `Context`, which is whatever else the value depends on.
+pub struct ShapeCache<Context, Value> {
+    values: BTreeMap<(String, Context), Value>,
+    bytes: usize,
+}
+
+impl<Context, Value> Default for ShapeCache<Context, Value> {
+    fn default() -> Self {
+        Self { values: BTreeMap::new(), bytes: 0 }
+    }
+}
+
+impl<Context: Ord, Value: Copy> ShapeCache<Context, Value> {
+    pub fn get(&mut self, error: &str, context: Context, compute: impl FnOnce() -> Value) -> Value {
+        if self.bytes > BUDGET {
+            *self = Self::default();
+        }
+        *self.values.entry((shape(error), context)).or_insert_with(|| {
+            self.bytes += error.len() + ENTRY;
+            compute()
+        })
+    }
+}
+
+/// The text with zeros in place of the numbers and UUIDs that no rule reads.
+///
+/// It stops at the first line that may be a frame, because digits in the name of a method matter.
+fn shape(text: &str) -> String {
+    let mut shape = String::with_capacity(text.len());
+    for line in text.split_inclusive('\n') {
+        let may_be_frame = line.starts_with(char::is_whitespace) && !line.starts_with(" ---> ");
+        if may_be_frame || shape.len() + line.len() > BLANKED {
+            break;
+        }
+        for word in line.split_inclusive(' ') {
+            let may_be_sqlstate = shape.ends_with(": ") && shape.contains("PostgresException");
+            if may_be_sqlstate { shape.push_str(word) } else { push_blanked(word, &mut shape) }
+        }
+    }
+    shape.push_str(&text[shape.len()..]);
+    shape
+}
+
+/// Appends a word, with zeros for its value if it is like `12`, `(12),` or `order='12'`. The length stays the same.
+fn push_blanked(word: &str, shape: &mut String) {
+    let Some(last_digit) = word.as_bytes().iter().rposition(u8::is_ascii_digit) else {
+        return shape.push_str(word);
+    };
+    let after_key = word[..last_digit].rsplit_once('=').map_or(word, |(key, _)| &word[key.len() + 1..]);
+    let rest = after_key.trim_start_matches(['(', '[', '\'', '"', '#']);
+    let value = rest.trim_end_matches([')', ']', '\'', '"', '.', ',', ':', ';', ' ', '\r', '\n']);
+    let may_be_status = value.len() == 3 && value.starts_with(['4', '5']);
+    shape.push_str(&word[..word.len() - rest.len()]);
+    if !may_be_status && value.bytes().all(|byte| byte.is_ascii_digit()) {
+        shape.push_str(&"0".repeat(value.len()));
+    } else if value.len() == BLANK_UUID.len() && uuid::Uuid::try_parse(value).is_ok() {
+        shape.push_str(BLANK_UUID);
+    } else {
+        shape.push_str(value);
+    }
+    shape.push_str(&rest[value.len()..]);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::judgement::{Case, Judge};
+    use crate::domain::tools::instant::Instant;
+    use proptest::prelude::*;
+    use proptest::test_runner::RngSeed;
+
+    #[test]
+    fn texts_that_differ_in_numbers_and_ids_are_computed_once() {
+        let (mut cache, mut computed) = (ShapeCache::default(), 0);
+        for n in 1000..2000_u128 {
+            let id = uuid::Uuid::from_u128(n << 90 | n);
+            let text =
+                format!("A.BException: order {n} failed\n ---> A.CException: no id='{id}'.\n   at A.B()");
+            cache.get(&text, (), || computed += 1);
+        }
+        assert_eq!(computed, 1);
+    }
+
+    #[test]
+    fn numbers_that_matter_are_kept() {
+        for text in
+            ["status 404", "HTTP/2 503", "Npgsql.PostgresException: 23505: x", "x\n   at Handler 12()"]
+        {
+            assert_eq!(shape(text), text);
+        }
+    }
+
+    #[test]
+    fn a_full_cache_starts_again() {
+        let (mut cache, text) = (ShapeCache::default(), " ".repeat(4_000));
+        for context in 0..5_000 {
+            assert_eq!(cache.get(&text, context, || context), context);
+        }
+        assert!(cache.values.len() * text.len() < BUDGET);
+    }
+
+    /// What the rules look for, separated by `|`.
+    const FRAGMENTS: &str = "Npgsql.PostgresException: |Npgsql.PostgresException (0x80004005): |A.TimeoutException: |\
+        System.Net.WebException: |System.Net.Http.HttpRequestException: |Shop.Error|status |statuscode=|http/|http |\
+         not found|net_http_message_not_success_statuscode, |timed out|, last error: | ---> |\n ---> |\n   at |\n   bei |\
+        \n|\r\n|(Inner Exception #|(内部例外 |: |:|.|,|-|/|=|(|)|'|\"|„|“|キー|://|@|0x|db|ms";
+
+    fn error_text() -> impl Strategy<Value = String> {
+        let number = prop_oneof![
+            "[0-9]{1,6}",
+            "[45][0-3][0-9]",
+            "23505|22001|40001|53300|42501|08006",
+            "[0-9]{15,33}",
+            any::<u128>().prop_map(|id| uuid::Uuid::from_u128(id).to_string()),
+        ];
+        let fragment = prop::sample::select(FRAGMENTS.split('|').collect::<Vec<_>>());
+        let part = (fragment, "[ ('=]?", number, "[ ).,:']? ?", 0..3);
+        let joined = part.prop_map(|(fragment, before, number, after, form)| match form {
+            0 => fragment.to_owned(),
+            1 => format!("{fragment}{number}{after}"),
+            _ => format!("{fragment}{before}{number}{after}"),
+        });
+        prop::collection::vec(joined, 1..7).prop_map(|parts| parts.concat())
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { cases: 10_000, rng_seed: RngSeed::Fixed(7), ..ProptestConfig::default() })]
+
+        /// If each text agrees with its shape, then all texts of one shape agree with each other.
+        #[test]
+        fn a_text_and_its_shape_have_the_same_signature_and_verdict(text in error_text(), attempts in 0..10, once: bool) {
+            let judged = |text: &str| {
+                let case = Case { attempts: Some(attempts), once, ..Case::of(Some(text), Instant::Infinity) };
+                let judge = Judge::default();
+                let decided = judge.judge(&case).map(|found| (found.verdict, found.rule));
+                (case.signature, case.status, case.exceptions.join(" "), decided, judge.turns_at(&case))
+            };
+            prop_assert_eq!(judged(&text), judged(&shape(&text)));
+        }
+    }
+}
