@@ -498,7 +498,8 @@ fn a_campaign_has_passed_and_what_it_holds_can_be_released() {
         (&"pass".into(), &true.into(), &1.into(), &3.into())
     );
     let fingerprint = campaign["fingerprint"].as_str().unwrap();
-    run(&["dlq", "release-cohort", fingerprint, "--stagger", "0s", "--reason", "it passed", "--yes"]);
+    let release = ["dlq", "release-cohort", fingerprint, "--stagger", "0s", "--allow-out-of-order"];
+    run(&[&release[..], &["--reason", "it passed", "--yes"]].concat());
     assert_eq!(latest()["held"], 0);
 }
 
@@ -526,7 +527,8 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
 fn ctrl_c_in_the_tour_leaves_a_whole_record_and_a_running_server() {
     let demo = Demo::new();
     let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path()).args(["demo"]);
-    let mut tour = program.spawn();
+    // A shell makes its background jobs ignore Ctrl-C, and the test suite may be one.
+    let mut tour = program.through(["env", "--default-signal=INT"]).spawn();
     while tour.is_running() && !demo.0.path().join("config.toml").is_file() {
         std::thread::sleep(Duration::from_millis(2));
     }

@@ -56,6 +56,7 @@ pub fn psql(db: &TestDatabase, script: &str) -> Output {
     child.stdin.take().unwrap().write_all(script.as_bytes()).unwrap();
     let output = child.wait_with_output().unwrap();
     Output {
+        args: String::new(),
         status: output.status.code().unwrap(),
         stdout: String::from_utf8(output.stdout).unwrap(),
         stderr: String::from_utf8(output.stderr).unwrap(),

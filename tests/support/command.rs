@@ -15,7 +15,6 @@ use tempfile::TempDir;
 use super::database::TestDatabase;
 use super::limit;
 use super::operator::Grants;
-use super::redact::Redactor;
 use super::terminal::Terminal;
 
 /// Longer than any command takes on a busy machine; a hung one fails its test and no other.
@@ -28,7 +27,6 @@ pub struct Whizbang {
     stdin: Option<Vec<u8>>,
     through: Vec<OsString>,
     home: TempDir,
-    redactor: Redactor,
     config: String,
     database: Option<Database>,
 }
@@ -46,12 +44,6 @@ impl Whizbang {
         let mut program = Self::without_database().env("WHIZBANG_DATABASE_URL", db.operator_url());
         program.database =
             Some(Database { owner_url: db.url(), grants: Arc::clone(db.grants()), as_owner: false });
-        let mut redactor = Redactor::default().hide(db.name(), "[database]");
-        if let Some((folder, port)) = db.cluster().address() {
-            let port = port.to_string();
-            redactor = redactor.hide(folder.to_string_lossy(), "[host]").hide(port, "[port]");
-        }
-        program.redactor = redactor.hide(program.home.path().to_string_lossy(), "[home]");
         program
     }
 
@@ -66,10 +58,8 @@ impl Whizbang {
     pub fn without_database() -> Self {
         limit::set();
         let home = tempfile::tempdir().unwrap();
-        let redactor = Redactor::default().hide(home.path().to_string_lossy(), "[home]");
         let (args, env, through) = Default::default();
-        let program =
-            Self { args, env, stdin: None, through, home, redactor, config: String::new(), database: None };
+        let program = Self { args, env, stdin: None, through, home, config: String::new(), database: None };
         let folders = [("HOME", ""), ("XDG_CONFIG_HOME", "config"), ("XDG_STATE_HOME", "state")];
         let more = [("XDG_DATA_HOME", "data"), ("XDG_CACHE_HOME", "cache"), ("XDG_RUNTIME_DIR", "runtime")];
         let program = folders.into_iter().chain(more).fold(program, |program, (name, folder)| {
@@ -152,7 +142,7 @@ impl Whizbang {
         // A program that does not read its input closes the pipe early.
         thread::spawn(move || drop(stdin.write_all(&text)));
         let (stdout, stderr) = (child.stdout.take().map(collect), child.stderr.take().map(collect));
-        Running { child, stdout, stderr }
+        Running { child, args: self.quoted_args(), stdout, stderr }
     }
 
     /// Starts it with standard input, output and error on a terminal of 100 columns.
@@ -166,7 +156,7 @@ impl Whizbang {
             self.command(&program, &[])
         };
         command.env("TERM", "xterm-256color");
-        Terminal::spawn(command)
+        Terminal::spawn(command, self.quoted_args())
     }
 
     fn command(&self, program: &Path, before: &[OsString]) -> Command {
@@ -182,30 +172,30 @@ impl Whizbang {
         command
     }
 
-    /// Status, standard output and standard error in one text with what differs from run to run redacted.
-    pub fn snapshot(&self) -> String {
-        let output = self.run();
-        let mut text = format!("exit {}\n", output.status);
-        for (name, stream) in [("stdout", &output.stdout), ("stderr", &output.stderr)] {
-            if !stream.is_empty() {
-                text.push_str(&format!("--- {name}\n{stream}"));
-            }
-        }
-        self.redact(&text)
-    }
-
-    /// `text` with ids, times, and the names of database, host and home redacted.
-    pub fn redact(&self, text: &str) -> String {
-        self.redactor.redact(text)
+    /// The arguments as a person would type them.
+    fn quoted_args(&self) -> String {
+        let quoted = |word: &OsString| match word.to_string_lossy() {
+            word if word.is_empty() || word.contains(' ') => format!("'{word}'"),
+            word => word.into_owned(),
+        };
+        self.args.iter().map(quoted).collect::<Vec<_>>().join(" ")
     }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug)]
 pub struct Output {
+    pub args: String,
     /// The exit code, or the negated signal number if the process was killed.
     pub status: i32,
     pub stdout: String,
     pub stderr: String,
+}
+
+/// Different commands can have the same output.
+impl PartialEq for Output {
+    fn eq(&self, other: &Self) -> bool {
+        (self.status, &self.stdout, &self.stderr) == (other.status, &other.stdout, &other.stderr)
+    }
 }
 
 impl Output {
@@ -233,6 +223,7 @@ impl Output {
 /// A started program. Killed when dropped.
 pub struct Running {
     child: Child,
+    args: String,
     stdout: Option<JoinHandle<Vec<u8>>>,
     stderr: Option<JoinHandle<Vec<u8>>>,
 }
@@ -259,7 +250,7 @@ impl Running {
         }
         let status = exit_code(self.child.wait().unwrap());
         let (stdout, stderr) = self.collected();
-        Output { status, stdout, stderr }
+        Output { args: std::mem::take(&mut self.args), status, stdout, stderr }
     }
 
     fn collected(&mut self) -> (String, String) {

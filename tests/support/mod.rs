@@ -13,6 +13,7 @@ pub mod proxy;
 pub mod redact;
 pub mod release;
 pub mod row;
+pub mod screens;
 pub mod services;
 pub mod template;
 pub mod terminal;

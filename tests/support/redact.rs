@@ -1,66 +1,36 @@
 //! Makes output comparable by replacing values that vary between runs with placeholders.
 
-/// Replaces ids (`[uuid-1]`, numbered by first appearance), timestamps (`[time]`), milliseconds (`[duration]`), and the
-/// texts that were passed to `hide`.
-#[derive(Default)]
-pub struct Redactor {
-    named: Vec<(String, String)>,
-}
-
-impl Redactor {
-    /// Also replaces `text` by `name`. Longer texts are replaced first.
-    pub fn hide(mut self, text: impl Into<String>, name: &str) -> Self {
-        let text = text.into();
-        if !text.is_empty() {
-            self.named.push((text, name.to_owned()));
-            self.named.sort_by_key(|(text, _)| std::cmp::Reverse(text.len()));
-        }
-        self
-    }
-
-    pub fn redact(&self, text: &str) -> String {
-        let mut ids: Vec<String> = Vec::new();
-        let mut result = String::new();
-        let mut rest = text;
-        let mut word_before = false;
-        'text: while let Some(next) = rest.chars().next() {
-            for (hidden, name) in &self.named {
-                if let Some(after) = rest.strip_prefix(hidden.as_str()) {
-                    result.push_str(name);
-                    (rest, word_before) = (after, true);
-                    continue 'text;
-                }
-            }
-            if !word_before {
-                let found = if let Some(length) = uuid_length(rest) {
-                    let id = rest[..length].to_ascii_lowercase();
-                    let number = ids.iter().position(|known| *known == id).unwrap_or_else(|| {
-                        ids.push(id);
-                        ids.len() - 1
-                    });
-                    Some((length, format!("[uuid-{}]", number + 1)))
-                } else if let Some(length) = time_length(rest) {
-                    Some((length, "[time]".to_owned()))
-                } else {
-                    duration_length(rest).map(|length| (length, "[duration]".to_owned()))
-                };
-                if let Some((length, name)) = found {
-                    result.push_str(&name);
-                    (rest, word_before) = (&rest[length..], true);
-                    continue;
-                }
-            }
+/// Replaces ids (`[uuid-1]`, numbered by first appearance), timestamps (`[time]`) and milliseconds (`[duration]`).
+pub fn redact(text: &str) -> String {
+    let mut ids: Vec<String> = Vec::new();
+    let mut result = String::new();
+    let mut rest = text;
+    let mut word_before = false;
+    while let Some(next) = rest.chars().next() {
+        let found = if word_before {
+            None
+        } else if let Some(length) = uuid_length(rest) {
+            let id = rest[..length].to_ascii_lowercase();
+            let number = ids.iter().position(|known| *known == id).unwrap_or_else(|| {
+                ids.push(id);
+                ids.len() - 1
+            });
+            Some((length, format!("[uuid-{}]", number + 1)))
+        } else if let Some(length) = time_length(rest) {
+            Some((length, "[time]".to_owned()))
+        } else {
+            duration_length(rest).map(|length| (length, "[duration]".to_owned()))
+        };
+        if let Some((length, name)) = found {
+            result.push_str(&name);
+            (rest, word_before) = (&rest[length..], true);
+        } else {
             result.push(next);
             word_before = next.is_alphanumeric() || next == '_' || (next == '.' && word_before);
             rest = &rest[next.len_utf8()..];
         }
-        result
     }
-}
-
-/// Replaces only ids, times and durations.
-pub fn redact(text: &str) -> String {
-    Redactor::default().redact(text)
+    result
 }
 
 /// Matches a shape: `h` a hexadecimal digit, `d` a decimal digit, `_` a space or T, everything else itself.
@@ -133,13 +103,12 @@ fn duration_length(text: &str) -> Option<usize> {
 
 #[test]
 fn values_that_differ_between_runs_become_placeholders() {
-    let redactor = Redactor::default().hide("test_1", "[database]");
     let text = "id 019a0c1e-0000-7000-8000-00000000000A on test_1 at 2026-11-30T19:18:01.123456Z, \
                 019a0c1e-0000-7000-8000-00000000000b, 019A0c1e-0000-7000-8000-00000000000a, \
                 2026-11-30 19:18:01+00 took 12.5 ms, 3ms; 10 rows, v1.2ms, 30 s, 2026-11-30";
     assert_eq!(
-        redactor.redact(text),
-        "id [uuid-1] on [database] at [time], [uuid-2], [uuid-1], [time] took [duration], [duration]; 10 rows, \
+        redact(text),
+        "id [uuid-1] on test_1 at [time], [uuid-2], [uuid-1], [time] took [duration], [duration]; 10 rows, \
          v1.2ms, 30 s, 2026-11-30"
     );
 }

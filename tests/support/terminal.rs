@@ -19,6 +19,7 @@ const LIMIT: Duration = Duration::from_secs(30);
 /// A program on a terminal. Killed when dropped.
 pub struct Terminal {
     child: Child,
+    args: String,
     keyboard: File,
     screen: Arc<(Mutex<Screen>, Condvar)>,
     seen: usize,
@@ -32,7 +33,7 @@ struct Screen {
 }
 
 impl Terminal {
-    pub(super) fn spawn(mut command: Command) -> Self {
+    pub(super) fn spawn(mut command: Command, args: String) -> Self {
         let size = Winsize { ws_row: 40, ws_col: 100, ws_xpixel: 0, ws_ypixel: 0 };
         let pair = openpty(Some(&size), None).unwrap();
         let name = ttyname(&pair.slave).unwrap();
@@ -61,7 +62,7 @@ impl Terminal {
                 }
             }
         });
-        Self { child, keyboard, screen, seen: 0, name }
+        Self { child, args, keyboard, screen, seen: 0, name }
     }
 
     pub fn signal(&self, signal: Signal) {
@@ -124,7 +125,12 @@ impl Terminal {
         }
         let stdout = String::from_utf8_lossy(&screen.bytes).replace("\r\n", "\n");
         drop(screen);
-        Output { status: exit_code(self.child.wait().unwrap()), stdout, stderr: String::new() }
+        Output {
+            args: std::mem::take(&mut self.args),
+            status: exit_code(self.child.wait().unwrap()),
+            stdout,
+            stderr: String::new(),
+        }
     }
 }
 

@@ -14,7 +14,9 @@ async fn deploy(from: Era, to: Era) -> String {
     let upgraded = TestDatabase::new(to).await;
     let grants = operator::print(upgraded.cluster(), upgraded.name(), "").expect_status(0).stdout;
     let upgrade = upgrade(from.shape(), to.shape());
-    format!("SET lock_timeout = '10s'; SET search_path = orders_svc, public; {upgrade}{grants}")
+    // If the deploy deadlocks with a chunk, the chunk is the one that gives way.
+    let patience = "SET lock_timeout = '60s'; SET deadlock_timeout = '60s'";
+    format!("{patience}; SET search_path = orders_svc, public; {upgrade}{grants}")
 }
 
 async fn bodies_are_those_of_the_dead_letters(db: &TestDatabase) {

@@ -34,7 +34,7 @@ on_era_e!(
     an_event_that_is_history_is_not_edited,
     the_service_is_asked_only_for_what_it_supports,
     a_parked_message_comes_back_parked_and_that_is_reported,
-    an_undone_promote_says_what_ran_meanwhile,
+    a_promote_is_not_undone_after_later_events_ran,
     the_partition_is_that_of_the_service,
 );
 
@@ -250,6 +250,8 @@ async fn a_message_that_the_sweep_let_go_has_probably_run(db: TestDatabase) {
 }
 
 async fn a_restore_request_is_left_to_the_service(db: TestDatabase) {
+    // Without the table, nothing says whether the stream has been restored.
+    db.execute("DROP TABLE IF EXISTS wh_archive_restore_requests").await;
     let letter = db.insert(DeadLetter::outbox().reason(27)).await;
     refused(&db, letter, &["--allow-lossy"], "awaits-restore");
 }
@@ -370,7 +372,7 @@ async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabas
     assert!(db.scalar::<bool>("SELECT scheduled_for = 'infinity' FROM wh_outbox").await);
 }
 
-async fn an_undone_promote_says_what_ran_meanwhile(db: TestDatabase) {
+async fn a_promote_is_not_undone_after_later_events_ran(db: TestDatabase) {
     let stream = Uuid::now_v7();
     for version in 1..=2 {
         let event = db.insert(Row::stored_event(stream, version)).await;
@@ -383,9 +385,8 @@ async fn an_undone_promote_says_what_ran_meanwhile(db: TestDatabase) {
     for message in worker.claim(WorkTable::Outbox).await {
         worker.complete(WorkTable::Outbox, message).await;
     }
-    let words = ["operation", "undo", promoted["summary"]["operation_id"].as_str().unwrap(), "--dry-run"];
-    let output = Whizbang::new(&db).args(words).args(["--reason", "r"]).run().expect_status(0);
-    assert!(output.stderr.contains("later messages of its stream ran already"), "{}", output.stderr);
+    let words = ["operation", "undo", promoted["summary"]["operation_id"].as_str().unwrap()];
+    assert_eq!(change(&db, &words).expect_status(6).json()["data"][0]["code"], "out-of-order");
 }
 
 async fn the_partition_is_that_of_the_service(db: TestDatabase) {
