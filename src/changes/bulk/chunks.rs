@@ -149,6 +149,8 @@ async fn do_chunks(
             }
             // Start over, because rows that were locked may be free now.
             Ok(None) if std::mem::take(&mut moved) => from = i32::MIN,
+            // A deploy may have changed the schema after the chunk had read the catalog. The next try reads it again.
+            Err(error) if error.status() == ExitStatus::Schema && tries == 0 => tries += 1,
             other => {
                 from = i32::MIN;
                 let error = match other {
