@@ -9,6 +9,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(
     matches_in_troubled_rows_come_first,
@@ -48,6 +49,7 @@ fn order(number: &str) -> Value {
 }
 
 async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().body(order("SO-77"))).await;
     db.insert(Row::outbox().body(order("SO-770"))).await;
@@ -74,14 +76,7 @@ async fn matches_in_troubled_rows_come_first(db: TestDatabase) {
     assert_eq!(rows[1]["ids"].as_array().unwrap().len(), 2);
     assert_eq!(places(&found(&db, &["so-77", "--in", "dead-letters"])).len(), 2);
 
-    let nothing = run(&db, &["find", "no", "such", "order"]).expect_status(0);
-    assert!(
-        nothing
-            .stdout
-            .starts_with("Nothing has `no such order`.\nLooked at 3 dead letters, 4 work rows and 0 events."),
-        "{}",
-        nothing.stdout
-    );
+    screens.add(&run(&db, &["find", "no", "such", "order"]).expect_status(0));
     let late = run(&db, &["find", "so-77", "--within", "0s"]).expect_status(0);
     assert!(late.stderr.contains("find so-77 --in dead-letters --within 1m"), "{}", late.stderr);
 }
@@ -136,6 +131,7 @@ async fn the_suggested_command_is_accepted(db: TestDatabase) {
 }
 
 async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-1h").body(order("SO-7")).parked()).await;
@@ -146,7 +142,7 @@ async fn the_first_command_frees_an_order_that_is_stuck(db: TestDatabase) {
     for text in ["SO-7", "so-"] {
         let rows = found(&db, &[text]);
         let next: Vec<&str> = rows[0]["next"].as_array().unwrap().iter().filter_map(Value::as_str).collect();
-        assert!(next[0].contains("outbox is stuck (needs you)"), "{text}: {next:?}");
+        screens.add_text(text, next[0]);
         let command = next.iter().find(|line| line.starts_with("whizbang ")).unwrap();
         assert!(command.starts_with(&format!("whizbang retry {head}")), "{text}: {next:?}");
     }

@@ -9,6 +9,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::pooler::Pooler;
+use crate::support::screens::Screens;
 
 const CONFIG: &str = r#"
 [[invariant]]
@@ -160,6 +161,7 @@ async fn a_check_of_an_older_snapshot_changes_nothing() {
 
 #[tokio::test]
 async fn a_settled_finding_stays_settled_until_its_details_change() {
+    let mut screens = Screens::new();
     let db = captures().await;
     capture(&db, "s-1", 2).await;
     check(&db).expect_status(1);
@@ -175,7 +177,7 @@ async fn a_settled_finding_stays_settled_until_its_details_change() {
     assert_eq!(states(&db), ["s-1 open 1 0"]);
     let done = resolve(&["--evidence", "refund 4711 booked", "--yes", "--break-glass"]).expect_status(0);
     let operation = done.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
-    assert!(done.json()["data"][0]["warnings"][0].as_str().unwrap().contains("second person"), "{done:#?}");
+    screens.add_text("warning", &done.json()["data"][0]["warnings"][0]);
     let finding = list(&db, &["--state", "resolved"]).remove(0);
     assert_eq!(finding["evidence"], "refund 4711 booked");
     assert_eq!(finding["operation_id"], operation.as_str());
@@ -278,7 +280,7 @@ async fn findings_are_not_stored_when_disabled_or_not_permitted() {
     psql(&db, &grants.stdout).expect_status(0);
     db.execute(&format!("GRANT SELECT ON {SCHEMA}.captures TO {role}")).await;
     let output = whizbang(&db, &args).env("WHIZBANG_DATABASE_URL", &url).run().expect_status(1);
-    assert!(output.stderr.contains("nothing is kept"), "{}", output.stderr);
+    assert!(output.stderr.contains("warning: "), "{}", output.stderr);
     assert_eq!(output.json()["summary"]["recorded"], false);
     assert_eq!(states(&db), Vec::<String>::new());
     // An operator may check and settle.
@@ -332,7 +334,7 @@ async fn a_second_run_ends_at_once(db: &TestDatabase, url: &str) {
         tokio::time::sleep(Duration::from_millis(50)).await;
     }
     let second = at(&every).run().expect_status(6);
-    assert!(second.stderr.contains("another run goes on"), "{}", second.stderr);
+    assert!(second.stderr.contains("--skip-if-running"), "{}", second.stderr);
     at(&[&every[..], &["--skip-if-running"]].concat()).run().expect_status(0);
     // The lock blocks neither another invariant nor a one-off check.
     at(&["invariant", "check", "past-cap-without-error", "--every", "100ms", "--timeout", "1s"])

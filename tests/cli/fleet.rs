@@ -9,6 +9,7 @@ use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
 const TIMEOUT: &str = "System.TimeoutException: the broker did not answer";
@@ -104,7 +105,7 @@ async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place()
     assert!(table.stderr.contains(&format!("dlq show {} --profile payments", id(5))), "{table:?}");
     assert!(table.stderr.contains("dlq groups --fleet shop"), "{table:?}");
     assert!(shop.run("dlq list --profile orders").stderr.contains("dlq groups --profile orders"));
-    assert_eq!(table.stderr.matches("more follow").count(), 1, "{table:?}");
+    assert_eq!(table.stderr.matches("--after ").count(), 1, "{table:?}");
     let csv = shop.run("dlq list --fleet shop --limit 1 -o csv --columns dead_letter_id,profile");
     assert_eq!(csv.stdout, format!("dead_letter_id,profile\r\n{},payments\r\n", id(5)));
 }
@@ -240,12 +241,14 @@ async fn one_error_in_several_services_is_one_group_even_if_it_is_the_largest_in
     assert_eq!((&report["summary"]["groups"], &report["summary"]["total"]), (&json!(3), &json!(10)));
     let table = shop.run("dlq groups --fleet broken").expect_status(3);
     assert!(table.stdout.contains("orders 2, payments 2"), "{table:?}");
-    let (_, preview) = table.stderr.split_once("would do: whizbang ").unwrap();
-    shop.run(&preview.lines().next().unwrap().replace("broken", "shop")).expect_status(0);
+    let mut commands = table.stderr.lines().filter_map(|line| Some(line.split_once("whizbang ")?.1));
+    let preview = commands.find(|command| command.contains("--dry-run")).unwrap();
+    shop.run(&preview.replace("broken", "shop")).expect_status(0);
 }
 
 #[tokio::test]
 async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_to_change() {
+    let mut screens = Screens::new();
     let shop = Shop::new().await;
     let letter = shop.orders.insert(DeadLetter::alone().error(TIMEOUT)).await;
     let operations = "SELECT count(*) FROM whizbang_operator.operations";
@@ -264,7 +267,7 @@ async fn a_change_changes_nothing_and_prints_a_command_where_there_is_something_
             output.stdout.lines().last().unwrap(),
             format!("whizbang {change} --profile orders --reason r")
         );
-        assert!(output.stderr.contains("nothing to change in payments"), "{output:?}");
+        screens.add_text(change, &output.stderr);
     }
     shop.run(&format!("replay --fleet shop --reason r --yes -- {letter}")).expect_status(2);
     shop.run(&format!("replay {} --fleet shop --reason r --yes", Uuid::now_v7())).expect_status(6);
@@ -339,7 +342,7 @@ async fn an_edit_opens_no_editor_shows_no_value_and_records_no_look() {
         format!("whizbang {edit} --profile orders --reason r")
     );
     let proposal = shop.proposal(&format!("{edit} --body=-"), r#"{"city": "Lisbon"}"#).await.to_string();
-    assert!(proposal.contains("city would change") && !proposal.contains("Lisbn"), "{proposal}");
+    assert!(proposal.contains("city") && !proposal.contains("Lisbn"), "{proposal}");
 }
 
 #[tokio::test]
@@ -358,10 +361,11 @@ async fn a_repair_starts_no_program() {
 
 #[tokio::test]
 async fn each_verdict_of_a_report_names_its_profile() {
+    let mut screens = Screens::new();
     let shop = Shop::new().await;
     let text = shop.run("report --within 1m --fleet shop").expect_status(0).stdout;
     for profile in ["(orders): ", "(payments): "] {
-        assert!(text.lines().any(|line| line.contains(profile) && line.ends_with("left to do.")), "{text}");
+        screens.add_text("verdict", text.lines().rfind(|line| line.contains(profile)).unwrap());
     }
 }
 
@@ -386,22 +390,24 @@ fn help_and_the_check_of_the_configuration_work_for_a_broken_fleet() {
 
 #[test]
 fn mistakes_are_found_before_any_database_is_asked() {
-    for (profiles, line, status, said) in [
-        ("['a']", "--fleet shp", 78, "choose from: shop"),
-        ("['a', 'b']", "--fleet shop", 78, "unknown profile `b`"),
-        ("['a', 'a']", "--fleet shop", 78, "twice"),
-        ("[]", "--fleet shop", 78, "has no profiles"),
-        ("'a'", "--fleet shop", 78, "fleet.shop.profiles"),
-        ("['a']", "--profile a dlq list --fleet shop", 2, "neither --profile"),
-        ("['a']", "watch --fleet shop", 2, "does not work on a fleet"),
-        ("['a']", "dlq import f --fleet shop", 2, "would duplicate"),
-        ("['a']", "dlq import f --fleet shop --dry-run", 2, "`whizbang dlq import f --dry-run --profile a`"),
-        ("['a']", "reconcile checkout --fleet shop", 2, "whizbang reconcile checkout --profile a"),
-        ("['a']", "runbook night.toml --fleet shop", 2, "does not work on a fleet"),
+    let mut screens = Screens::new();
+    for (profiles, line, status) in [
+        ("['a']", "--fleet shp", 78),
+        ("['a', 'b']", "--fleet shop", 78),
+        ("['a', 'a']", "--fleet shop", 78),
+        ("[]", "--fleet shop", 78),
+        ("'a'", "--fleet shop", 78),
+        ("['a']", "--profile a dlq list --fleet shop", 2),
+        ("['a']", "watch --fleet shop", 2),
+        ("['a']", "dlq import f --fleet shop", 2),
+        ("['a']", "dlq import f --fleet shop --dry-run", 2),
+        ("['a']", "reconcile checkout --fleet shop", 2),
+        ("['a']", "runbook night.toml --fleet shop", 2),
     ] {
         let config = format!("[profile.a]\nurl_command = 'false'\n[fleet.shop]\nprofiles = {profiles}\n");
         let output =
             Whizbang::without_database().config(&config).args(line.split(' ')).run().expect_status(status);
-        assert!(output.stderr.contains(said), "{line}: {output:?}");
+        screens.add_text("profiles", profiles);
+        screens.add(&output);
     }
 }

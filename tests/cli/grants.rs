@@ -11,6 +11,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::release::Release;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::template;
 use crate::{on_era_e, on_eras, on_every_era, on_every_era_and_e};
 
@@ -80,6 +81,11 @@ fn act(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
     at(db, url, &[args, &["--yes", "--reason", "x"]].concat())
 }
 
+/// Cuts each line where PostgreSQL's own error text begins.
+fn without_server_errors(text: &str) -> String {
+    text.lines().filter_map(|line| line.split("permission denied").next()).collect::<Vec<_>>().join("\n")
+}
+
 async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
     let (role, url) = db.create_role().await;
     let id = Uuid::now_v7();
@@ -103,6 +109,7 @@ async fn a_reader_needs_the_grants_of_a_reader(db: TestDatabase) {
 }
 
 async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let (_, url) = granted(&db, &["--read-only"]).await;
     for table in WorkTable::ALL {
         db.insert(table.row().failed("boom: 1").attempts(11).failures(11)).await;
@@ -125,8 +132,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
         let seen = at(&db, &url, &[words, &fixed].concat()).expect_status(0);
         assert_eq!(seen.json()["summary"]["matched"], count, "{words:?}");
         assert_eq!(seen.json()["summary"]["digest"], serde_json::Value::Null, "{words:?}");
-        assert!(seen.stderr.contains("the read-only plan"), "{words:?}: {}", seen.stderr);
-        assert!(seen.stderr.contains("would be refused"), "{words:?}: {}", seen.stderr);
+        screens.add_text(&words.join(" "), without_server_errors(&seen.stderr));
         at(&db, &url, &[words, &["--dry-run", "--reason", "r", "--expect", "9"]].concat()).expect_status(6);
     }
     assert_eq!(db.checksum_wh_tables().await, before);
@@ -134,6 +140,7 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
 }
 
 async fn a_reader_can_change_nothing(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let (_, url) = granted(&db, &["--read-only"]).await;
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
@@ -155,7 +162,7 @@ async fn a_reader_can_change_nothing(db: TestDatabase) {
         let output = act(&db, &url, verb).expect_status(9);
         assert!(output.stderr.contains("whizbang migrate grants"), "{verb:?}: {}", output.stderr);
         let output = act(&db, &url, &[verb, &["--dry-run"]].concat()).expect_status(0);
-        assert!(output.stderr.contains("the plan alone"), "{verb:?}: {}", output.stderr);
+        screens.add_text(&verb.join(" "), without_server_errors(&output.stderr));
     }
     assert_eq!(before, db.checksum_wh_tables().await);
 }

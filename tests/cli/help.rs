@@ -7,6 +7,7 @@ use whizbang::testing::Cli;
 use whizbang::testing::{examples, with_pages};
 
 use crate::support::command::Whizbang;
+use crate::support::screens::Screens;
 
 /// A default terminal's height, plus slack for the longest commands.
 const LINES: usize = 40;
@@ -112,26 +113,26 @@ fn the_first_page_has_the_commands_of_an_incident_and_the_flags_of_all() {
 
 #[test]
 fn the_help_command_prints_the_same_page_as_the_help_flag() {
+    let mut screens = Screens::new();
     assert_eq!(run(&["help", "dlq", "list"], 0), run(&["dlq", "list", "--help"], 0));
     assert_eq!(run(&["help", "stream"], 0), run(&["stream", "--help"], 0));
-    assert!(run(&["help", "dlq", "lost"], 2).contains("there is no command 'dlq lost'"));
+    screens.add_text("help dlq lost", run(&["help", "dlq", "lost"], 2));
 }
 
 #[test]
 fn a_mistyped_command_line_gets_a_suggestion() {
-    for (args, meant) in [
-        (&["dlq", "lst"][..], "did you mean `whizbang dlq list`?"),
-        (&["dql", "list"], "did you mean `whizbang dlq`?"),
-        (&["stream", "blocked", "SO-1"], "`whizbang find SO-1`"),
-        (&["groups"], "did you mean `whizbang dlq groups`?"),
-        (&["dlq", "list", "--stauts", "held"], "did you mean `--status`?"),
-        (&["watch", "5s"], "`whizbang watch` takes no further word, such as 5s"),
-        (&["policy", "set"], "`whizbang policy set` needs "),
-        (&["xyzzy"], "see every command with `whizbang help all`"),
-        (&["overview", "--xyzzy"], "see its flags with `whizbang overview -h`"),
+    let mut screens = Screens::new();
+    for args in [
+        &["dlq", "lst"][..],
+        &["dql", "list"],
+        &["stream", "blocked", "SO-1"],
+        &["groups"],
+        &["dlq", "list", "--stauts", "held"],
+        &["watch", "5s"],
+        &["policy", "set"],
+        &["xyzzy"],
+        &["overview", "--xyzzy"],
     ] {
-        let told = run(args, 2);
-        assert!(told.starts_with("error: ") && told.contains(meant), "{args:?}: {told}");
-        assert!(!told.contains("Usage:"), "{told}");
+        screens.add_text(&args.join(" "), run(args, 2));
     }
 }

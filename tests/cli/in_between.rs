@@ -91,6 +91,14 @@ const NO_LOOK: &[&str] = &[
     "saga",
 ];
 
+/// How `doctor` begins the finding of a check that failed. No field tells it apart from other problems.
+const FAILED_CHECK: &str = "could not be checked";
+
+#[test]
+fn failed_checks_are_recognized_by_their_current_wording() {
+    assert!(include_str!("../../src/commands/doctor/finding.rs").contains(&format!("\"{FAILED_CHECK}")));
+}
+
 /// All read commands, without their ids.
 fn looks() -> Vec<String> {
     fn leaves(command: &Command, path: &str, found: &mut Vec<String>) {
@@ -166,9 +174,7 @@ fn answers(db: &TestDatabase, looks: &[String], ids: &Ids, state: &str) {
             assert!(report["data"].is_array(), "{look}: {report}");
             let failed = report["data"].as_array().unwrap().iter().any(|row| {
                 row["verdict"] == "unknown"
-                    || row["finding"]
-                        .as_str()
-                        .is_some_and(|finding| finding.starts_with("could not be checked"))
+                    || row["finding"].as_str().is_some_and(|finding| finding.starts_with(FAILED_CHECK))
             });
             assert!(!failed, "{look} {state}: {report}");
         }

@@ -9,6 +9,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 on_every_era!(
     shipped_without_paid_is_illegal_in_every_state,
@@ -463,11 +464,11 @@ async fn an_era_without_dead_letters_is_checked_for_the_rest() {
 
 #[tokio::test]
 async fn an_unknown_name_lists_the_valid_ones() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let output =
         whizbang(&db, SHIPPED_WITHOUT_PAID).args(["invariant", "check", "shiped"]).run().expect_status(2);
-    assert!(output.stderr.contains("there is no invariant 'shiped'"), "{}", output.stderr);
-    assert!(output.stderr.contains("shipped-without-paid, inbox-without-state"), "{}", output.stderr);
+    screens.add(&output);
 }
 
 #[tokio::test]
@@ -498,8 +499,9 @@ async fn an_invariant_of_other_profiles_does_not_hold_here() {
 
 #[tokio::test]
 async fn invariants_in_a_broken_configuration_are_not_silently_skipped() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let output =
         whizbang(&db, "[[invariant]]\nname = 'x'").args(["invariant", "check"]).run().expect_status(78);
-    assert!(output.stderr.contains("an invariant has no query"), "{}", output.stderr);
+    screens.add(&output);
 }

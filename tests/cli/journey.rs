@@ -8,6 +8,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 struct Shop {
     a: TestDatabase,
@@ -87,12 +88,13 @@ async fn a_trace_id_stands_in_for_a_correlation_id_that_is_not_set() {
 
 #[tokio::test]
 async fn without_a_correlation_the_id_is_followed_and_an_old_event_proves_no_origin() {
+    let mut screens = Screens::new();
     let shop = Shop::new(Era::C, Era::E).await;
     let id = shop.a.insert(event().at("-40d")).await;
     let dead = DeadLetter::inbox().source(id).at("-2h").metadata(json!({})).body(json!({}));
     shop.b.insert(dead.status(3).column("recovered_at", time("-1h"))).await;
     assert_eq!(steps(&shop.journey(id)), ["a stored", "b received", "b died", "b recovered"]);
-    assert!(shop.show(id, &[]).stderr.contains("only the message id was followed"));
+    screens.add_text("stderr", shop.show(id, &[]).expect_status(0).stderr);
 }
 
 #[tokio::test]

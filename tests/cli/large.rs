@@ -8,10 +8,12 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(a_report_says_once_what_it_left_out, a_search_stops_at_the_end_of_its_part);
 
-const WARNING: &str = "left out to answer quickly";
+/// The flag that the warning about a partial read suggests.
+const WARNING: &str = "`--thorough`";
 
 /// Stores 24 stuck streams and 24 dead letters, with statistics that claim millions.
 async fn fill(db: &TestDatabase) {
@@ -109,8 +111,12 @@ async fn a_complete_reading_that_runs_out_of_time_names_the_quick_one() {
 #[tokio::test]
 async fn doctor_does_not_vouch_for_an_outbox_that_it_did_not_search() {
     let db = filled().await;
-    let vouches = |line| run(&db, line).stdout.contains("no outbox message is late");
-    assert!(vouches("doctor --thorough") && !vouches("doctor"));
+    let status = |depth: &str| {
+        let report = run(&db, &format!("doctor {depth} -o json")).json();
+        let mut findings = report["data"].as_array().unwrap().iter();
+        findings.find(|finding| finding["check"] == "outbox-grouping").unwrap()["status"].clone()
+    };
+    assert_eq!([status("--thorough"), status("--quick")], ["ok", "note"]);
 }
 
 #[tokio::test]
@@ -130,32 +136,34 @@ async fn scripts_get_a_part_only_if_they_ask_and_changes_never() {
 
 #[tokio::test]
 async fn check_exits_as_a_complete_count_does() {
+    let mut screens = Screens::new();
     let db = filled().await;
     let proven = run(&db, "check poison -c 5").expect_status(2);
-    assert!(proven.stdout.contains("at least 20 poison candidates"), "{}", proven.stdout);
+    screens.add(&proven);
     for (ranges, status) in [("-c 22", 2), ("-c 30", 1), ("-w 30 -c 22:", 0)] {
         let counted = run(&db, &format!("check poison {ranges}")).expect_status(status);
-        assert!(counted.stdout.contains(": 24 poison candidates"), "{}", counted.stdout);
+        screens.add(&counted);
         assert!(!counted.stderr.contains(WARNING));
     }
 }
 
 #[tokio::test]
 async fn the_overview_shows_lower_bounds_only_where_rows_were_left_out() {
+    let mut screens = Screens::new();
     let db = filled().await;
     let screen = run(&db, "overview").stdout;
-    assert!(screen.contains("at least 20 messages fail") && screen.contains("20+"), "{screen}");
+    assert!(screen.contains("20+"), "{screen}");
+    screens.add_text("part", screen);
     let whole = Whizbang::new(&db).args(["overview"]).run();
-    assert!(!whole.stdout.contains("at least") && !whole.stderr.contains(WARNING), "{}", whole.stdout);
+    assert!(!whole.stderr.contains(WARNING), "{}", whole.stderr);
+    screens.add_text("whole", whole.stdout);
 }
 
 #[tokio::test]
 async fn an_empty_part_is_no_all_clear_and_a_stream_says_what_it_lacks() {
+    let mut screens = Screens::new();
     let db = filled().await;
-    assert_eq!(
-        run(&db, "dlq groups --signature 0123456789abcdef").stdout,
-        "Nothing found in the part that was read.\n"
-    );
+    screens.add(&run(&db, "dlq groups --signature 0123456789abcdef"));
     let stream = Uuid::from_u128(1);
     let done = db.insert(Row::outbox().stream(stream).processed("-1m")).await.to_string();
     let part = run(&db, &format!("stream show {stream}")).expect_status(0);

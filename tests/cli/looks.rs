@@ -8,6 +8,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::screens::Screens;
 
 on_every_era!(whatever_shows_a_body_in_production_leaves_a_record);
 
@@ -38,6 +39,7 @@ async fn dead_letter(db: &TestDatabase) -> (String, String) {
 }
 
 async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
+    let mut screens = Screens::new();
     let (message, letter) = dead_letter(&db).await;
     let (_, other) = dead_letter(&db).await;
     production(&db, &["dlq", "note", &letter, "seen", "--reason", "r", "--yes"]).run().expect_status(0);
@@ -57,7 +59,6 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
         let reason = format!("look {before}");
         let program = production(&db, &[command, &["--reason", &reason]].concat());
         let shown = program.stdin(r#"{"sku": "A-2"}"#).run();
-        assert!(!shown.stderr.contains("is not recorded"), "{command:?}: {}", shown.stderr);
         shown.expect_status(0);
         let known = looks(&db, &["--target", if before % 2 == 0 { &letter } else { &message }]);
         assert_eq!((known.len(), &known[0]["reason"]), (before + 1, &json!(reason)), "{command:?}");
@@ -74,12 +75,12 @@ async fn whatever_shows_a_body_in_production_leaves_a_record(db: TestDatabase) {
     let timeline = production(&db, &["message", "show", &message, "-o", "json"]).run().json();
     assert!(!timeline["data"][0]["timeline"].to_string().contains("look"), "{timeline}");
     let undone = production(&db, &["undo", "--reason", "r", "--yes"]).run().expect_status(0);
-    assert!(undone.stderr.contains("takes back: note"), "{}", undone.stderr);
+    screens.add_text("undo", &undone.stderr);
     let look = looks(&db, &[])[0]["operation_id"].as_str().unwrap().to_owned();
     let refused = production(&db, &["undo", &look, "--reason", "r", "--yes"]).run().expect_status(6);
-    assert!(refused.stderr.contains("it changed nothing"), "{}", refused.stderr);
+    screens.add_text("undo of a look", &refused.stderr);
     let told = production(&db, &["audit", "show", &look]).run().expect_status(0);
-    assert!(told.stderr.contains("1 seen: ") && told.stderr.contains(&letter), "{}", told.stderr);
+    screens.add_text("what was seen", told.stderr.lines().find(|line| line.contains(&letter)).unwrap());
 }
 
 #[tokio::test]
@@ -94,6 +95,7 @@ async fn the_record_has_no_value_of_a_key_that_the_configuration_redacts() {
 
 #[tokio::test]
 async fn an_export_is_recorded_by_its_filter_and_its_number() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     dead_letter(&db).await;
     dead_letter(&db).await;
@@ -104,11 +106,12 @@ async fn an_export_is_recorded_by_its_filter_and_its_number() {
     let filter = json!({"where": ["payload.customer.name=[redacted]"]});
     assert_eq!(selection, json!({"filter": filter, "messages": 2}));
     let listed = Whizbang::new(&db).args(["audit", "list"]).run().expect_status(0);
-    assert!(listed.stdout.contains("2 seen") && listed.stdout.contains("not given"), "{}", listed.stdout);
+    screens.add(&listed);
 }
 
 #[tokio::test]
 async fn the_policy_says_where_looks_are_recorded() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let (message, _) = dead_letter(&db).await;
     let look = |environment: &str| {
@@ -129,7 +132,7 @@ async fn the_policy_says_where_looks_are_recorded() {
     assert_eq!((look("staging"), look("prod")), (0, 1));
     set(&["--never", "--environment", "production"]);
     assert_eq!(look("production"), 1);
-    assert!(set(&["--over", "0"]).stdout.contains("is recorded"));
+    screens.add_text("policy set", set(&["--over", "0"]).stdout);
     assert_eq!((look("staging"), look("production")), (2, 3));
     set(&["--over", "1"]);
     assert_eq!(look("staging"), 3);
@@ -137,6 +140,7 @@ async fn the_policy_says_where_looks_are_recorded() {
 
 #[tokio::test]
 async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let (message, _) = dead_letter(&db).await;
     let look = |environment: &str, url: &str| -> Output {
@@ -147,7 +151,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
     };
     let warns = |url: &str, why: &str| {
         let told = look("production", url).stderr;
-        assert!(told.contains("warning: this look is not recorded: ") && told.contains(why), "{why}: {told}");
+        assert!(told.contains("warning: ") && told.contains(why), "{why}: {told}");
     };
     // Whoever may read leaves a record, and needs no right to change anything.
     let (role, reader) = db.create_role().await;
@@ -168,7 +172,7 @@ async fn a_look_that_cannot_be_recorded_proceeds_with_a_warning() {
     db.execute(&format!("REVOKE ALL ON SCHEMA whizbang_operator FROM {role}")).await;
     warns(&reader, "whizbang migrate grants");
     db.execute("DROP FUNCTION whizbang_operator.record_look").await;
-    warns(&db.operator_url(), "older version of this program");
+    screens.add_text("older schema", look("production", &db.operator_url()).stderr);
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     warns(&db.operator_url(), "whizbang migrate run");
     assert!(

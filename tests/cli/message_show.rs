@@ -9,6 +9,7 @@ use crate::support::data::{DeadLetter, PERSPECTIVE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era};
@@ -59,35 +60,32 @@ fn detail<'a>(message: &'a Value, what: &str) -> &'a str {
 }
 
 async fn a_waiting_message_shows_its_row_and_what_comes_next(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let gone = db.insert(Row::gone_instance()).await;
     let live = db.insert(Row::live_instance()).await;
     for table in WorkTable::ALL {
-        for (row, now, next) in [
-            (table.row(), "waiting, 0 attempts", "an instance runs it"),
-            (table.row().parked(), "parked", "parked until somebody runs `whizbang unpark "),
-            (
-                table.row().attempts(4).failures(4).failed("boom").scheduled_in("4m"),
-                "failed, to be retried",
-                "it can run in 3m 5",
-            ),
-            (
-                table.row().attempts(11).failures(11).failed("boom"),
-                "failed, to be retried",
-                "moves it to the dead letters without running it",
-            ),
-            (table.row().leased_by(live, "5m"), "leased", "works on it; its lease ends in 4m 5"),
-            (table.row().leased_by(gone, "5m"), "leased", "is gone; another can run it when the lease ends"),
-            (table.row().processed("-1m"), "processed", "nothing; it is processed"),
+        // Snapshots hide durations, so those are checked here.
+        for (row, time_left) in [
+            (table.row(), None),
+            (table.row().parked(), None),
+            (table.row().attempts(4).failures(4).failed("boom").scheduled_in("4m"), Some("3m 5")),
+            (table.row().attempts(11).failures(11).failed("boom"), None),
+            (table.row().leased_by(live, "5m"), Some("4m 5")),
+            (table.row().leased_by(gone, "5m"), None),
+            (table.row().processed("-1m"), None),
         ] {
             let message = message(&db, db.insert(row).await);
-            assert!(message["now"].as_str().unwrap().contains(now), "{table:?} {now}: {message}");
-            assert!(message["next"].as_str().unwrap().contains(next), "{table:?} {next}: {message}");
+            screens.add_text(table.name(), format!("now: {}\nnext: {}", message["now"], message["next"]));
+            if let Some(time_left) = time_left {
+                assert!(message["next"].as_str().unwrap().contains(time_left), "{table:?}: {message}");
+            }
             assert_eq!(message["work_rows"].as_array().unwrap().len(), 1);
         }
     }
 }
 
 async fn every_place_of_a_message_is_one_timeline(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = Uuid::now_v7();
     db.insert(Row::outbox().id(id).at("-3h").failed("boom").attempts(2).scheduled_in("2m")).await;
     db.insert(Row::inbox().id(id).at("-2h 59m").column("handler_name", "PlaceOrderHandler")).await;
@@ -115,31 +113,25 @@ async fn every_place_of_a_message_is_one_timeline(db: TestDatabase) {
     let ids: Vec<_> =
         message["timeline"].as_array().unwrap().iter().map(|entry| entry["id"].clone()).collect();
     assert_eq!((&ids[3], &ids[4], &ids[5]), (&json!(first), &json!(first), &json!(second)));
-    let seen = if db.era() == Era::B { "by deduplication" } else { "by deduplication, 3 times so far" };
-    assert_eq!(detail(&message, "first seen"), seen);
-    assert_eq!(
-        message["now"],
-        "outbox (failed, to be retried, 2 attempts); inbox (waiting, 0 attempts); 2 dead letters (1 unrecovered)"
-    );
-    assert!(
-        message["next"]
-            .as_str()
-            .unwrap()
-            .contains(&format!("dead letter {second}: the service puts it back"))
-    );
+    screens.add_text("first seen", detail(&message, "first seen"));
+    screens.add_text("now", &message["now"]);
+    screens.add_text("next", &message["next"]);
+    assert!(message["next"].as_str().unwrap().contains(&second.to_string()), "{message}");
 }
 
 async fn a_dead_letter_id_leads_to_its_message(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = Uuid::now_v7();
     let first = db.insert(DeadLetter::inbox().source(id).at("-2h")).await;
     db.insert(DeadLetter::inbox().source(id).at("-1h")).await;
     let message = message(&db, first);
     assert_eq!(message["message_id"], json!(id));
     assert_eq!(timeline(&message), ["dead-lettered", "due", "dead-lettered", "due"]);
-    assert_eq!(message["now"], "2 dead letters (2 unrecovered)");
+    screens.add_text("now", &message["now"]);
 }
 
 async fn an_operation_id_leads_to_its_messages(db: TestDatabase) {
+    let mut screens = Screens::new();
     let ids = [db.insert(Row::inbox()).await, db.insert(Row::inbox()).await];
     let park = Whizbang::new(&db)
         .args([
@@ -164,8 +156,7 @@ async fn an_operation_id_leads_to_its_messages(db: TestDatabase) {
     let entry =
         message["timeline"].as_array().unwrap().iter().find(|entry| entry["what"] == "operator").unwrap();
     assert_eq!(entry["id"], json!(operation));
-    let text = entry["detail"].as_str().unwrap();
-    assert!(text.starts_with("park done by ann: broker is down [INC-7]"), "{text}");
+    screens.add_text("detail", &entry["detail"]);
 }
 
 async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) {
@@ -191,7 +182,7 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
         entries.map(|entry| entry["detail"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };
     let tried = attempts(row);
-    assert!(tried.len() == 1 && tried[0].starts_with("park failed by"), "{tried:?}");
+    assert!(tried.len() == 1 && tried[0].contains("park") && tried[0].contains("failed"), "{tried:?}");
     // By its own id and by its message's alike.
     for id in [letter, source] {
         assert_eq!(attempts(id).len(), 2, "{:?}", attempts(id));
@@ -204,12 +195,13 @@ async fn an_attempt_that_failed_as_a_whole_is_in_the_timeline(db: TestDatabase) 
         Whizbang::new(&db).args(note).run().expect_status(6);
     }
     let shown = show(&db, stream, &[]).expect_status(6);
-    assert!(shown.stderr.contains("is a stream"), "{}", shown.stderr);
+    assert!(shown.stderr.contains(&format!("whizbang stream blocked {stream}")), "{}", shown.stderr);
     db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{row}'")).await;
     assert_eq!(attempts(row).len(), 2);
 }
 
 async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 3).at("-1h")).await;
     let later = db.insert(Row::stored_event(stream, 4)).await;
@@ -217,13 +209,15 @@ async fn a_projection_shows_its_event_and_cursor(db: TestDatabase) {
     let id = db.insert(Row::perspective_event().stream(stream).event(event).failed("no such column")).await;
     let message = message(&db, id);
     assert_eq!((&message["message_id"], &message["event_id"]), (&json!(id), &json!(event)));
-    assert_eq!(detail(&message, "event stored"), "version 3 of its stream, commit 3, body there");
-    assert_eq!(detail(&message, "projection moved"), format!("{PERSPECTIVE} stands after this event"));
+    for what in ["event stored", "projection moved"] {
+        screens.add_text(what, detail(&message, what));
+    }
     let work = &message["work_rows"][0];
     assert_eq!((&work["perspective_name"], &work["error"]), (&json!(PERSPECTIVE), &json!("no such column")));
 }
 
 async fn an_event_shows_the_projections_that_wait_or_died(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let waiting = db.insert(Row::perspective_event().stream(stream).event(event)).await;
@@ -231,66 +225,49 @@ async fn an_event_shows_the_projections_that_wait_or_died(db: TestDatabase) {
     db.insert(DeadLetter::perspective().stream(stream)).await;
     let message = message(&db, event);
     assert_eq!(message["work_rows"][0]["message_id"], json!(waiting));
-    assert!(
-        detail(&message, "dead-lettered").starts_with("from perspective of Stock, max-attempts-exceeded")
-    );
+    screens.add_text("dead-lettered", detail(&message, "dead-lettered"));
     let dead_ids =
         message["timeline"].as_array().unwrap().iter().filter(|entry| entry["what"] == "dead-lettered");
     assert_eq!(dead_ids.map(|entry| entry["id"].clone()).collect::<Vec<_>>(), [json!(dead)]);
-    assert_eq!(
-        message["now"],
-        format!(
-            "projection {PERSPECTIVE} (waiting, 0 attempts{}); 1 dead letter (1 unrecovered); event store",
-            if db.era() >= Era::D { ", 0 failures" } else { "" }
-        )
-    );
+    screens.add_text("now", &message["now"]);
 }
 
 async fn a_missing_event_body_is_distinguished_from_a_reaped_one(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let stream = Uuid::now_v7();
     if db.era() == Era::B {
         // The column is not null there: an event always has its body.
         let event = db.insert(Row::stored_event(stream, 1).column("commit_sequence", Value::Null)).await;
-        assert!(
-            detail(&message(&db, event), "event stored")
-                .ends_with("not stamped, so projections cannot see it, body there")
-        );
+        screens.add_text("not stamped", detail(&message(&db, event), "event stored"));
         return;
     }
     let lost = db.insert(Row::stored_event(stream, 1)).await;
     let reaped = db.insert(Row::stored_event(stream, 2).column("flags", 8)).await;
     db.execute("DELETE FROM wh_event_body").await;
-    assert!(detail(&message(&db, lost), "event stored").ends_with("BODY MISSING"));
-    assert!(
-        detail(&message(&db, reaped), "event stored")
-            .ends_with("body reaped, as is normal for an ephemeral event")
-    );
+    screens.add_text("lost", detail(&message(&db, lost), "event stored"));
+    screens.add_text("reaped", detail(&message(&db, reaped), "event stored"));
 }
 
 async fn an_at_most_once_occurrence_shows_its_schedule(db: TestDatabase) {
+    let mut screens = Screens::new();
     let schedule = db.insert(Row::schedule(1)).await;
     let id = db.insert(Row::outbox().occurrence_of(schedule, 1).parked().failed("boom")).await;
     db.insert(Row::schedule_run(schedule, id).column("error_message", "no connection")).await;
     let waiting = message(&db, id);
     assert_eq!(timeline(&waiting), ["schedule fired", "queued", "schedule fires", "parked"]);
-    assert!(detail(&waiting, "schedule fired").ends_with("of the schedule failed: no connection"));
-    assert_eq!(detail(&waiting, "schedule fires"), "schedule 'nightly-invoice'");
-    assert!(
-        waiting["next"]
-            .as_str()
-            .unwrap()
-            .contains(&format!("belongs to schedule {schedule}, must run only once"))
-    );
+    for what in ["schedule fired", "schedule fires"] {
+        screens.add_text(what, detail(&waiting, what));
+    }
+    screens.add_text("next", &waiting["next"]);
+    assert!(waiting["next"].as_str().unwrap().contains(&schedule.to_string()), "{waiting}");
     let dead = db.insert(DeadLetter::outbox().occurrence_of(schedule, 1)).await;
-    assert_eq!(detail(&message(&db, dead), "schedule fires"), "schedule 'nightly-invoice'");
+    assert_eq!(detail(&message(&db, dead), "schedule fires"), detail(&waiting, "schedule fires"));
 }
 
 async fn an_inbox_row_without_state_can_never_be_claimed(db: TestDatabase) {
+    let mut screens = Screens::new();
     let message = message(&db, db.insert(Row::inbox().without_state()).await);
-    assert!(
-        message["next"].as_str().unwrap().contains("wh_inbox_state is missing, so no instance sees it"),
-        "{message}"
-    );
+    screens.add_text("next", &message["next"]);
 }
 
 async fn a_body_is_fetched_only_on_request(db: TestDatabase) {
@@ -336,6 +313,7 @@ async fn a_body_is_shown_verbatim_except_for_secrets(db: TestDatabase) {
 }
 
 async fn what_is_not_known_is_said_and_the_rest_is_shown(db: TestDatabase) {
+    let mut screens = Screens::new();
     let (known, unknown) = (db.insert(Row::outbox()).await, Uuid::now_v7());
     let shown = Whizbang::new(&db)
         .args(["message", "show", "-", "-o", "ids"])
@@ -343,8 +321,7 @@ async fn what_is_not_known_is_said_and_the_rest_is_shown(db: TestDatabase) {
         .run()
         .expect_status(3);
     assert_eq!(shown.stdout, format!("{known}\n"));
-    assert!(shown.stderr.contains(&format!("nothing is known of {unknown}")), "{}", shown.stderr);
-    assert!(shown.stderr.contains("'nonsense' is not an id"), "{}", shown.stderr);
+    screens.add(&shown);
 }
 
 async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: TestDatabase) {
@@ -352,7 +329,7 @@ async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: Te
     let id = db.insert(Row::outbox().occurrence_of(schedule, 1)).await;
     db.insert(Row::schedule_run(schedule, id)).await;
     let quiet = show(&db, id, &["-o", "json"]).expect_status(0);
-    assert!(!quiet.stderr.contains("was not searched"), "{}", quiet.stderr);
+    assert!(!quiet.stderr.contains("wh_schedule_runs"), "{}", quiet.stderr);
     assert!(timeline(&quiet.json()["data"][0]).contains(&"schedule fired"), "{}", quiet.stdout);
     // 68 MB in rows that fill a page each; without compression or a TOAST table that is quick.
     db.execute(
@@ -375,7 +352,7 @@ async fn a_large_table_without_index_is_not_searched_and_that_is_reported(db: Te
     }
     let output = show(&db, id, &["-o", "json"]).expect_status(0);
     for table in large {
-        assert!(output.stderr.contains(&format!("{table} was not searched")), "{}", output.stderr);
+        assert!(output.stderr.contains(table), "{}", output.stderr);
     }
     let message = &output.json()["data"][0];
     assert_eq!(message["message_id"], json!(id));
@@ -422,12 +399,13 @@ async fn odd_work_rows_are_shown(db: TestDatabase) {
 }
 
 async fn a_lease_without_an_end_is_said_to_end_never(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let (worker, gone) = (Worker::start(&db).await, Uuid::now_v7());
     for (holder, steal) in [(gone, ""), (worker.instance(), " --steal")] {
         let id = db.insert(Row::outbox().at("-5m").column("instance_id", holder.to_string().as_str())).await;
         let message = message(&db, id);
         let next = message["next"].to_string();
-        assert!(next.contains("nothing; ") && next.contains("by a lease that never ends"), "{next}");
+        screens.add_text("next", &next);
         let command = format!("`whizbang release-lease {id}{steal} --reason '..'`");
         assert!(next.contains(&command), "{next}");
     }
@@ -440,8 +418,8 @@ async fn a_report_has_all_that_a_ticket_needs_and_no_secret(db: TestDatabase) {
         .args(["promote", &id.to_string(), "--generation", "build-7", "--reason", "it fails", "--yes"])
         .run()
         .expect_status(0);
-    let printed = promoted.stderr.lines().find_map(|line| line.strip_prefix("to report: whizbang "));
-    let words = printed.unwrap_or_else(|| panic!("{}", promoted.stderr)).split(' ');
+    let printed = promoted.stderr.lines().find_map(|line| line.split_once("whizbang message report "));
+    let words = ["message", "report"].into_iter().chain(printed.expect(&promoted.stderr).1.split(' '));
     let report = Whizbang::new(&db).args(words).run().expect_status(0).stdout;
     for told in [&id.to_string(), "build-7", "Shop.CardException: declined", "SO-7", "it fails"] {
         assert!(report.contains(told), "{told}: {report}");

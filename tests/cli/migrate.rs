@@ -14,6 +14,7 @@ use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::release::Release;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(run_keeps_its_bookkeeping_away_from_the_service,);
 
@@ -24,13 +25,14 @@ fn migrations() -> u64 {
 
 #[tokio::test]
 async fn commands_that_print_sql_take_no_format() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     for command in [&["plan"][..], &["grants", "--role", "oncall"]] {
         for format in ["json", "ndjson", "csv", "ids"] {
             let args: Vec<&str> = command.iter().copied().chain(["-o", format]).collect();
             let refused = migrate(&db, &args).expect_status(2);
             assert_eq!(refused.stdout, "");
-            assert!(refused.stderr.contains("prints SQL"), "{}", refused.stderr);
+            screens.add(&refused);
         }
         migrate(&db, command).expect_status(0);
     }
@@ -101,11 +103,12 @@ async fn run_keeps_its_bookkeeping_away_from_the_service(db: TestDatabase) {
 
 #[tokio::test]
 async fn run_is_idempotent() {
+    let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
     run(&db, &[]).expect_status(0);
     let again = run(&db, &[]).expect_status(0);
     assert_eq!(again.json()["summary"]["matched"].as_u64(), Some(0));
-    assert!(again.stderr.contains("up to date"), "{}", again.stderr);
+    screens.add_text("stderr", &again.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 1);
 }
 
@@ -146,6 +149,7 @@ async fn run_is_a_change_and_takes_a_reason_and_approval() {
 
 #[tokio::test]
 async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let plan = migrate(&db, &["plan"]).expect_status(0);
@@ -153,7 +157,7 @@ async fn psql_can_run_the_plan_and_nothing_is_left_to_do() {
     psql(&db, &plan.stdout).expect_status(0);
     assert!(up_to_date(&db));
     assert_eq!(run(&db, &[]).expect_status(0).json()["summary"]["matched"].as_u64(), Some(0));
-    assert!(migrate(&db, &["plan"]).expect_status(0).stdout.contains("nothing to do"));
+    screens.add(&migrate(&db, &["plan"]).expect_status(0));
     // Running the plan gives the same schema as `migrate run`.
     let id = db.insert(Row::outbox()).await;
     let words = ["park", "--yes", "--reason", "x"];
@@ -236,6 +240,7 @@ async fn lost(db: &TestDatabase, table: &str) -> i64 {
 
 #[tokio::test]
 async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
+    let mut screens = Screens::new();
     for by_plan in [false, true] {
         let db = TestDatabase::released(Release::FIRST).await;
         db.execute(
@@ -256,10 +261,7 @@ async fn the_stand_alone_schema_of_0_1_0_is_taken_over_with_its_data() {
         .await;
 
         let preview = run(&db, &["--stand-alone", "--dry-run"]).expect_status(0).json();
-        assert_eq!(
-            preview["data"][0]["message"],
-            "would be brought from the shape of August 2026 to that of December 2026 and keep its data"
-        );
+        screens.add_text("message", &preview["data"][0]["message"]);
         assert_eq!(before, db.checksum_wh_tables().await);
         if by_plan {
             let plan = migrate(&db, &["plan", "--stand-alone"]).expect_status(0);
@@ -336,11 +338,12 @@ async fn an_older_schema_is_upgraded_with_its_records() {
 
 #[tokio::test]
 async fn a_newer_or_edited_migration_stops_everything() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     db.execute("UPDATE whizbang_operator._sqlx_migrations SET checksum = '\\x00'").await;
-    assert!(run(&db, &[]).expect_status(7).stderr.contains("not the one that this program has"));
+    screens.add(&run(&db, &[]).expect_status(7));
     db.execute("UPDATE whizbang_operator._sqlx_migrations SET version = 9000 WHERE version = 1").await;
-    assert!(run(&db, &[]).expect_status(7).stderr.contains("newer version"));
+    screens.add(&run(&db, &[]).expect_status(7));
     migrate(&db, &["plan"]).expect_status(7);
     let states = migrate(&db, &["status", "-o", "csv"]).expect_status(0).stdout;
     assert!(states.contains("pending") && states.contains("unknown"), "{states}");
@@ -348,33 +351,37 @@ async fn a_newer_or_edited_migration_stops_everything() {
 
 #[tokio::test]
 async fn run_refuses_a_pooler() {
+    let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
     let pooler = Pooler::new(&db);
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", pooler.url());
     let output = program.args(["migrate", "run", "--yes", "--reason", "x"]).run().expect_status(78);
-    assert!(output.stderr.contains("pooler"), "{}", output.stderr);
+    screens.add(&output);
 }
 
 #[tokio::test]
 async fn a_dry_run_asks_for_approval_only_where_the_real_run_could_be_made() {
-    let preview = |program: Whizbang, args: &[&str]| {
+    let mut screens = Screens::new();
+    let mut preview = |program: Whizbang, args: &[&str]| {
         let dry = ["migrate", "run", "--dry-run", "--reason", "x"];
-        program.args(dry).args(args.iter().copied()).run().expect_status(0).stderr
+        let told = program.args(dry).args(args.iter().copied()).run().expect_status(0).stderr;
+        screens.add_text(&[&dry, args].concat().join(" "), &told);
+        told
     };
     let db = TestDatabase::empty().await;
     let asks = |told: &str| told.contains("--yes");
     let told = preview(Whizbang::new(&db).by_owner(), &[]);
     assert!(asks(&told), "{told}");
     let told = preview(Whizbang::new(&db).by_owner(), &["--expect", "70"]);
-    assert!(!asks(&told) && told.contains("would be refused"), "{told}");
+    assert!(!asks(&told), "{told}");
     let pooler = Pooler::new(&db);
     let told = preview(Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", pooler.url()), &[]);
-    assert!(!asks(&told) && told.contains("pooler"), "{told}");
+    assert!(!asks(&told), "{told}");
     let db = TestDatabase::new(Era::C).await;
     let told = preview(Whizbang::new(&db).by_owner(), &["--stand-alone", "--schema", "another"]);
-    assert!(!asks(&told) && told.contains("would change nothing"), "{told}");
+    assert!(!asks(&told), "{told}");
     let told = preview(Whizbang::new(&db).by_owner(), &[]);
-    assert!(!asks(&told) && told.contains("up to date"), "{told}");
+    assert!(!asks(&told), "{told}");
 }
 
 #[tokio::test]
@@ -385,7 +392,7 @@ async fn a_run_whose_commit_is_lost_asks_the_server_what_became_of_it() {
     proxy.lose_the_answer_to_commit();
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url());
     let output = program.args(["migrate", "run", "--yes", "--reason", "set up"]).run().expect_status(8);
-    assert!(output.stderr.contains("but the change is committed"), "{}", output.stderr);
+    assert!(output.stderr.contains("is committed"), "{}", output.stderr);
     assert!(up_to_date(&db));
     let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
     assert!(output.stderr.contains(&format!("whizbang audit show {operation}")), "{}", output.stderr);

@@ -7,6 +7,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 const SETTLE: &str = "UPDATE wh_dead_letters SET recovery_status = 3, recovered_at = now(),
     operator_notes = concat_ws(E'\\n', operator_notes, 'auto-settled by maintenance: no events')";
@@ -17,14 +18,14 @@ fn json(db: &TestDatabase, args: &[&str]) -> Value {
 
 #[tokio::test]
 async fn a_settled_dead_letter_is_not_shown_as_replayed() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(DeadLetter::perspective().at("-10m")).await.to_string();
     db.execute(SETTLE).await;
     let shown = json(&db, &["dlq", "show", &id])["data"][0].clone();
     assert_eq!((&shown["status"], &shown["never_ran"]), (&"recovered".into(), &true.into()));
     for args in [&["message", "show", &id][..], &["find", &id]] {
-        let text = json(&db, args).to_string();
-        assert!(text.contains("never ran") && !text.contains("put back into"), "{text}");
+        screens.add_text(&args.join(" "), format!("{:#}", json(&db, args)["data"]));
     }
     assert_eq!(json(&db, &["report", "--since", "1h"])["data"][0]["not_recovered"], 1);
 }

@@ -7,6 +7,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_eras!(
     [era_d D, era_e_plus EPlus]
@@ -31,15 +32,13 @@ fn found(db: &TestDatabase) -> (String, String) {
 }
 
 async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.execute("ALTER TABLE wh_outbox ADD COLUMN tier int NOT NULL DEFAULT 7").await;
     let list = run(&db, &["poison", "list"]).expect_status(0);
-    assert_eq!(list.stderr.matches("objects that this version doesn't know").count(), 1, "{}", list.stderr);
+    screens.add_text("poison list", &list.stderr);
     let (status, finding) = found(&db);
     assert_eq!(status, "warning");
-    assert!(
-        finding.contains("column orders_svc.wh_outbox.tier") && finding.contains("still work as expected"),
-        "{finding}"
-    );
+    screens.add_text("finding", finding);
     let before = db.checksum_wh_tables().await;
     found(&db);
     assert_eq!(db.checksum_wh_tables().await, before, "nothing stays of a trial");
@@ -52,6 +51,7 @@ async fn an_unknown_column_keeps_its_default(db: TestDatabase) {
 }
 
 async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
+    let mut screens = Screens::new();
     // A trigger that does what no known one does.
     db.execute(
         "CREATE FUNCTION give_up() RETURNS trigger LANGUAGE plpgsql AS
@@ -60,10 +60,8 @@ async fn a_change_is_refused_if_its_trial_fails(db: TestDatabase) {
     )
     .await;
     let (status, finding) = found(&db);
-    assert!(
-        status == "problem" && finding.contains("trigger give_up on orders_svc.wh_dead_letters"),
-        "{finding}"
-    );
+    assert_eq!(status, "problem");
+    screens.add_text("finding", finding);
     let parked = db.insert(Row::outbox().stream(Uuid::now_v7())).await.to_string();
     let before = db.checksum_wh_tables().await;
     let refused = change(&db, &["park", &parked]).expect_status(7);

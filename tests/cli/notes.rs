@@ -7,10 +7,12 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(every_change_of_a_dead_letter_adds_one_line_of_one_layout);
 
 async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatabase) {
+    let mut screens = Screens::new();
     let message = db.insert(Row::outbox()).await.to_string();
     let run = |args: &[&str]| {
         let why = ["--yes", "--reason", "broker was down", "--ticket", "OPS-7", "--actor", "ana"];
@@ -37,16 +39,17 @@ async fn every_change_of_a_dead_letter_adds_one_line_of_one_layout(db: TestDatab
             rest
         })
         .collect();
-    let superseded = format!("ana: give-up: superseded by the replay of {newer}: broker was down [OPS-7]");
+    assert_eq!(lines.len(), 6, "{notes}");
     assert_eq!(
-        lines,
+        lines[..5],
         [
             "ana: promote: broker was down [OPS-7]",
             "ana: unhold: broker was down [OPS-7]",
             "ana: hold: broker was down [OPS-7]",
             "ana: retry-by-service: broker was down [OPS-7]",
             "ana: they answered",
-            &superseded,
         ]
     );
+    screens.add_text("superseded", lines[5]);
+    assert!(lines[5].contains(&newer.to_string()), "{notes}");
 }

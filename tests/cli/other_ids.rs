@@ -7,6 +7,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(
     a_stream_is_not_called_unknown_where_a_message_is_asked_for,
@@ -33,30 +34,28 @@ fn follow(db: &TestDatabase, output: &Output) -> Output {
 }
 
 async fn a_stream_is_not_called_unknown_where_a_message_is_asked_for(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let row = db.insert(Row::outbox().stream(stream).parked()).await;
     let shown = run(&db, &["message", "show", &stream.to_string()]).expect_status(6);
-    assert!(shown.stderr.contains("is a stream"), "{}", shown.stderr);
+    screens.add(&shown);
     assert!(follow(&db, &shown).stdout.contains(&row.to_string()));
     let refused = run(&db, &["park", &stream.to_string(), "--reason", "r", "--yes"]).expect_status(6);
-    assert!(refused.stdout.contains("is a stream"), "{}", refused.stdout);
+    screens.add(&refused);
 }
 
 async fn an_unknown_id_is_no_match(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = Uuid::now_v7().to_string();
     for verb in [&["replay"][..], &["park"], &["dlq", "hold"]] {
         let told = run(&db, &[verb, &[&id, "--reason", "r", "--yes"]].concat()).expect_status(6);
-        assert!(told.stdout.contains("no message and no dead letter has this id"), "{}", told.stdout);
+        screens.add(&told);
         assert!(told.stdout.contains(&format!("`whizbang find {id}`")), "{}", told.stdout);
-        assert!(
-            told.stderr.contains(": 0 matched, ") && told.stderr.contains(", 1 not found"),
-            "{}",
-            told.stderr
-        );
     }
 }
 
 async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_asked_for(db: TestDatabase) {
+    let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
     run(&db, &["park", &row, "--reason", "r", "--yes"]).expect_status(0);
     let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
@@ -65,17 +64,18 @@ async fn an_operation_or_a_schedule_is_not_called_unknown_where_a_stream_is_aske
     let schedule = db.insert(Row::schedule(1).column("stream_id", stream.to_string())).await;
     for command in ["blocked", "show"] {
         let shown = run(&db, &["stream", command, &operation.to_string()]).expect_status(6);
-        assert!(shown.stderr.contains("is an operation"), "{}", shown.stderr);
+        screens.add(&shown);
         assert!(follow(&db, &shown).stdout.contains(&row), "{}", shown.stderr);
         let shown = run(&db, &["stream", command, &schedule.to_string()]).expect_status(6);
-        assert!(shown.stderr.contains("is a schedule"), "{}", shown.stderr);
+        screens.add(&shown);
         assert!(follow(&db, &shown).stdout.contains(&occurrence.to_string()), "{}", shown.stderr);
         let shown = run(&db, &["stream", command, &Uuid::now_v7().to_string()]).expect_status(6);
-        assert!(shown.stderr.contains("nothing is known of"), "{}", shown.stderr);
+        screens.add(&shown);
     }
 }
 
 async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
+    let mut screens = Screens::new();
     let (stream, dead_stream) = (Uuid::now_v7(), Uuid::now_v7());
     let row = db.insert(Row::outbox().stream(stream).parked()).await;
     db.insert(DeadLetter::outbox().stream(dead_stream)).await;
@@ -84,14 +84,6 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
     let schedule = db.insert(Row::schedule(1)).await;
     run(&db, &["retry", &row.to_string(), "--at", "+2h", "--reason", "r", "--yes"]).expect_status(0);
     let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
-    let others = [
-        (stream, "is a stream"),
-        (dead_stream, "is a stream"),
-        (event, "is an event"),
-        (instance, "is an instance of the service, counted as gone"),
-        (schedule, "is a schedule"),
-        (operation, "is an operation"),
-    ];
     let of_dead_letters: [&[&str]; 5] = [
         &["dlq", "hold"],
         &["dlq", "unhold"],
@@ -100,39 +92,36 @@ async fn every_command_explains_an_id_of_the_wrong_kind(db: TestDatabase) {
         &["replay"],
     ];
     let of_rows: [&[&str]; 4] = [&["park"], &["retry"], &["release"], &["promote", "--generation", "g"]];
-    for (id, what) in others {
-        let what = format!("{id} {what}");
+    for id in [stream, dead_stream, event, instance, schedule, operation] {
         for words in of_dead_letters.iter().chain(&of_rows) {
             let id = id.to_string();
             let words = [*words, &[&id, "--reason", "r", "--yes"]].concat();
             let refused = run(&db, &words).expect_status(6);
-            assert!(refused.stdout.contains(&what), "{words:?}: {}", refused.stdout);
+            screens.add_text(&words.join(" "), refused.stdout);
         }
         let shown = run(&db, &["dlq", "show", &id.to_string()]).expect_status(6);
-        assert!(shown.stderr.contains(&what), "{}", shown.stderr);
+        screens.add(&shown);
     }
     for words in of_dead_letters {
         let refused = run(&db, &[words, &[&row.to_string(), "--reason", "r", "--yes"]].concat());
-        let refused = refused.expect_status(6).stdout;
-        assert!(refused.contains(&format!("{row} is not dead: it is in the outbox")), "{words:?}: {refused}");
+        screens.add_text(&words.join(" "), refused.expect_status(6).stdout);
     }
     for words in [["message", "show"], ["stream", "blocked"], ["stream", "show"]] {
         let shown = run(&db, &[words[0], words[1], &instance.to_string()]).expect_status(6);
-        assert!(shown.stderr.contains("is an instance of the service"), "{}", shown.stderr);
+        screens.add(&shown);
     }
     let elsewhere = ["park", &row.to_string(), "--table", "inbox", "--reason", "r", "--yes"];
-    let refused = run(&db, &elsewhere).expect_status(6).stdout;
-    assert!(refused.contains("no row of the inbox table has this id: it is in the outbox"), "{refused}");
+    screens.add(&run(&db, &elsewhere).expect_status(6));
 }
 
 async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
+    let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
     run(&db, &["promote", &row, "--generation", "g", "--reason", "bad address", "--yes"]).expect_status(0);
     let dead: Uuid = db.scalar("SELECT dead_letter_id FROM wh_dead_letters").await;
     let dead = dead.to_string();
     let elsewhere = ["replay", &row, "--table", "inbox", "--reason", "r", "--yes"];
-    let refused = run(&db, &elsewhere).expect_status(6).stdout;
-    assert!(refused.contains("no dead letter from the inbox has this id"), "{refused}");
+    screens.add_text("replay from the inbox", run(&db, &elsewhere).expect_status(6).stdout);
     db.execute("DELETE FROM wh_dead_letters").await;
     let shown = run(&db, &["message", "show", &dead]).expect_status(0).stdout;
     assert!(shown.contains(&row) && shown.contains("bad address"), "{shown}");
@@ -140,15 +129,14 @@ async fn what_the_service_deleted_is_known_from_the_record(db: TestDatabase) {
         let told = run(&db, &words).expect_status(6);
         assert!(follow(&db, &told).stdout.contains("bad address"), "{}", told.stderr);
     }
-    for (verb, id, what) in
-        [("park", &row, "a message that operations"), ("replay", &dead, "known from the record")]
-    {
+    for (verb, id) in [("park", &row), ("replay", &dead)] {
         let refused = run(&db, &[verb, id, "--reason", "r", "--yes"]).expect_status(6).stdout;
-        assert!(refused.contains(what), "{refused}");
+        screens.add_text(verb, refused);
     }
 }
 
 async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let event = db.insert(Row::stored_event(stream, 1)).await;
     let item = db.insert(Row::perspective_event().stream(stream).event(event)).await;
@@ -156,7 +144,8 @@ async fn a_verb_names_the_row_that_a_projection_has_of_an_event(db: TestDatabase
         let words = [verb, &event.to_string(), "--reason", "r", "--yes", "-o", "json"];
         let report = run(&db, &words).expect_status(6).json();
         let message = report["data"][0]["message"].as_str().unwrap();
-        assert!(message.contains("is an event") && message.contains(&item.to_string()), "{message}");
+        assert!(message.contains(&item.to_string()), "{message}");
+        screens.add_text(verb, message);
     }
 }
 

@@ -10,6 +10,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 on_every_era!(
     overview_and_poison_list_agree_about_every_state,
@@ -209,31 +210,29 @@ fn screen(db: &TestDatabase) -> String {
     Whizbang::new(db).args(["overview"]).run().expect_status(0).stdout
 }
 
+/// The sentence of a check, without its performance data.
+fn status_text(output: &str) -> &str {
+    output.split('|').next().unwrap()
+}
+
 async fn the_screen_begins_with_what_is_to_be_done(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let verdict = || record(&db, "overview")["verdict"].as_str().unwrap().to_owned();
-    assert_eq!(verdict(), "no stream is stuck or waits");
-    assert!(screen(&db).contains("no instance is alive, so no message runs  whizbang doctor"));
+    screens.add_text("verdict", verdict());
+    screens.add_text("no instance", screen(&db));
     db.insert(Row::live_instance()).await;
-    let calm = screen(&db);
-    assert!(calm.lines().next().unwrap().ends_with(": nothing needs you"), "{calm}");
-    assert!(!calm.contains("ACT NOW"), "{calm}");
+    screens.add_text("calm", screen(&db));
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-2m").parked()).await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
     for _ in 0..2 {
         db.insert(Row::outbox().failed("boom").scheduled_in("5m")).await;
     }
-    assert_eq!(verdict(), "1 stream is stuck and needs you, 2 continue by themselves");
+    screens.add_text("verdict", verdict());
     let told = screen(&db);
     assert!(told.lines().all(|line| line.chars().count() <= 80), "{told}");
-    let begun = "\n\nACT NOW
-  1 stream is stuck, 1 message waits  whizbang stream blocked --stalled
-
-CONTINUES BY ITSELF
-  2 streams wait for their next try  whizbang stream blocked\n\n";
-    assert!(told.contains(begun), "{told}");
-    let alone = Whizbang::new(&db).run().expect_status(0).stdout;
-    assert!(alone.contains(begun), "without a command it says the same: {alone}");
+    screens.add_text("stuck", told);
+    screens.add(&Whizbang::new(&db).run().expect_status(0));
 }
 
 /// What is not OK, by check.
@@ -268,20 +267,20 @@ async fn overview_watch_metrics_and_check_find_the_same(db: TestDatabase) {
 }
 
 async fn automatic_recoveries_need_no_operator(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     db.insert(Row::live_instance()).await;
     // Throttled, which the service tries again.
     db.insert(DeadLetter::outbox().reason(8)).await;
-    let told = screen(&db);
-    assert!(told.contains("nothing needs you") && told.contains("1 dead letter is tried again"), "{told}");
+    screens.add_text("retried", screen(&db));
     // What cannot be read is only held.
     db.insert(DeadLetter::outbox().reason(3)).await;
-    let told = screen(&db);
-    assert!(told.contains("1 dead letter waits for a decision"), "{told}");
+    screens.add_text("held", screen(&db));
     let undecided = Whizbang::new(&db).args(["check", "dead-letters"]).run().expect_status(1).stdout;
-    assert!(undecided.contains("2 undecided dead letters"), "{undecided}");
+    screens.add_text("check", status_text(&undecided));
 }
 
 async fn what_cannot_be_read_is_named_and_leaves_the_rest(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.insert(Row::live_instance()).await;
     let (role, url) = db.create_role().await;
     let letters = db.era().dead_letter_schema();
@@ -293,9 +292,10 @@ async fn what_cannot_be_read_is_named_and_leaves_the_rest(db: TestDatabase) {
     ))
     .await;
     let output = Whizbang::new(&db).args(["overview", "--database-url", &url]).run().expect_status(9);
-    for part in ["1 instance alive", "NOT KNOWN", "dead-letters: ", "outbox"] {
-        assert!(output.stdout.contains(part), "{part}: {}", output.stdout);
-    }
+    // PostgreSQL's own error text follows the name of the check.
+    let (before, after) = output.stdout.split_once("dead-letters: ").expect(&output.stdout);
+    screens.add_text("before the error", before);
+    assert!(after.contains("outbox"), "{}", output.stdout);
 }
 
 async fn dead_letters_and_instances_are_counted(db: TestDatabase) {
@@ -364,15 +364,16 @@ async fn overview_and_check_take_six_round_trips_at_most(db: TestDatabase) {
 }
 
 async fn a_stream_that_is_stuck_in_several_tables_is_one_stream(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let stream = Uuid::now_v7();
     db.insert(Row::live_instance()).await;
     for row in [Row::outbox(), Row::inbox(), Row::perspective_event().perspective("P")] {
         db.insert(row.stream(stream).at("-2h").parked()).await;
     }
     let screen = Whizbang::new(&db).args(["overview"]).run().expect_status(0).stdout;
-    assert!(screen.contains("1 stream is stuck"), "{screen}");
+    screens.add_text("overview", screen);
     let listed = Whizbang::new(&db).args(["stream", "blocked"]).run().expect_status(0).stderr;
-    assert!(listed.contains("1 stream is stuck and needs you"), "{listed}");
+    screens.add_text("stream blocked", listed);
     let checked = Whizbang::new(&db).args(["check", "blocked-streams", "-o", "json"]).run().json();
     let measures = checked["data"][0]["measures"].as_array().unwrap().iter();
     assert_eq!(measures.map(|measure| &measure["value"]).collect::<Vec<_>>(), [1, 1]);
@@ -440,24 +441,25 @@ async fn several_services_have_a_record_each() {
     assert_eq!((&next["data"][0]["service"], &next["data"][1]), (&json!("billing_svc"), &Value::Null));
     let table = Whizbang::new(&db).args(["overview", "--all-schemas"]).run().expect_status(0).stdout;
     assert!(
-        table.contains("billing_svc on ") && table.contains("poison list --schema billing_svc"),
+        table.lines().any(|line| line.starts_with("billing_svc "))
+            && table.contains("poison list --schema billing_svc"),
         "{table}"
     );
 }
 
 #[test]
 fn without_a_database_it_explains_setup_and_offers_the_demo() {
+    let mut screens = Screens::new();
     // A port at which nothing listens, whatever runs on this machine.
     for args in [&[][..], &["overview"]] {
         let program = Whizbang::without_database().env("PGPORT", "1").args(args.iter().copied());
-        let told = program.run().expect_status(8).stderr;
-        assert!(told.starts_with("error: no database is named") && told.contains("--database-url"), "{told}");
-        assert!(told.contains("`whizbang demo`"), "{told}");
+        screens.add(&program.run().expect_status(8));
     }
 }
 
 #[tokio::test]
 async fn an_abandoned_operation_is_flagged_for_resuming() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     let id = Uuid::now_v7();
     let begin = |id: Uuid, ago: &str| {
@@ -472,17 +474,17 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
     // This one may be under way.
     db.execute(&begin(Uuid::now_v7(), "2s")).await;
     let screen = || Whizbang::new(&db).args(["overview"]).run().expect_status(0).stdout;
-    assert!(!screen().contains("interrupted"), "{}", screen());
+    screens.add_text("under way", screen());
     db.execute(&begin(id, "10m")).await;
     let (screen, resume) = (screen(), format!("whizbang operation resume {id}"));
-    assert!(screen.contains("ACT NOW") && screen.contains(&resume), "{screen}");
-    assert!(screen.contains("replay was interrupted 10m ago, 5 messages are left"), "{screen}");
+    assert!(screen.contains(&resume) && screen.contains("10m"), "{screen}");
+    screens.add_text("abandoned", screen);
     // A process working on the operation holds this lock.
     let mut working = db.connect().await;
     let lock = "SELECT pg_advisory_lock_shared(hashtext('whizbang_operator.operation'), hashtext($1::uuid::text))::text";
     sqlx::query(lock).bind(id).execute(&mut working).await.unwrap();
     let screen = Whizbang::new(&db).args(["overview"]).run().expect_status(0).stdout;
-    assert!(!screen.contains("interrupted"), "{screen}");
+    screens.add_text("locked", screen);
 }
 
 #[tokio::test]
@@ -504,13 +506,14 @@ async fn the_suggested_replay_filters_by_error_and_costs_no_round_trip() {
 
 #[tokio::test]
 async fn a_starving_inbox_is_urgent_and_check_agrees() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(Row::live_instance()).await;
     let hog = db.insert(Row::inbox().column("stream_id", Value::Null).at("-9m")).await;
     db.execute("UPDATE wh_inbox SET priority = 50; UPDATE wh_inbox_state SET priority = 50").await;
     let output = Whizbang::new(&db).args(["overview"]).run().expect_status(0);
-    assert!(output.stdout.contains("ACT NOW\n  the inbox is stuck"), "{}", output.stdout);
+    screens.add(&output);
     assert!(output.stdout.contains(&format!("promote {hog}")) && !output.stderr.contains("promote"));
     let check = Whizbang::new(&db).args(["check", "oldest"]).run().expect_status(1);
-    assert!(check.stdout.contains("oldest waiting inbox row"), "{}", check.stdout);
+    screens.add_text("check", status_text(&check.stdout));
 }

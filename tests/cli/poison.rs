@@ -9,6 +9,7 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 on_every_era!(
     most_attempts_come_first_then_the_oldest,
@@ -154,7 +155,8 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
         assert_eq!((&data[0]["failed"], &data[0]["attempts"]), (&Value::Null, &Value::Null));
         assert_eq!(data[0]["table"], data[1]["table"]);
         assert!(data[0]["error"].as_str().unwrap().contains("status"), "{data}");
-        assert!(list.stderr.contains(&format!("warning: row {odd} could not be read")), "{}", list.stderr);
+        let warns = |line: &str| line.starts_with("warning: ") && line.contains(&odd.to_string());
+        assert!(list.stderr.lines().any(warns), "{}", list.stderr);
         // Paging continues after a page that ends with this row.
         let first = poison(&db, &["list", "--table", table.name(), "--limit", "1", "-o", "json"]).json();
         let cursor = first["page"]["next"].as_str().unwrap();
@@ -365,6 +367,7 @@ async fn the_histogram_counts_failed_rows_only(db: TestDatabase) {
 }
 
 async fn the_histogram_groups_by_all_it_offers(db: TestDatabase) {
+    let mut screens = Screens::new();
     let row = |attempts: i32, age: &str| Row::outbox().attempts(attempts).failed("boom").at(age);
     db.insert(row(10, "-2d").reason(18)).await;
     db.insert(row(2, "-30s").destination("billing")).await;
@@ -382,7 +385,7 @@ async fn the_histogram_groups_by_all_it_offers(db: TestDatabase) {
     assert_eq!(of("type").len(), 2);
 
     let report = poison(&db, &["histogram", "--by", "attempts", "--limit", "1", "-o", "json"]);
-    assert!(report.stderr.contains("1 more groups with 1 rows are not shown"), "{}", report.stderr);
+    screens.add_text("stderr", &report.stderr);
     let report = report.json();
     let expected = json!({"by": "attempts", "groups": 2, "total": 3});
     assert_eq!((&report["summary"], &report["data"][0]["share"]), (&expected, &json!(0.6667)));

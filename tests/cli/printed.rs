@@ -80,10 +80,11 @@ async fn a_command_in_a_refusal_works_when_pasted(db: TestDatabase) {
                 "{command}"
             );
             let words = words(command);
-            let dry: &[&str] = if words.iter().any(|word| word == "--reason") { &["--dry-run"] } else { &[] };
+            let dry: &[&str] =
+                if words.iter().any(|word| word == "--reason") { &["--dry-run", "-o", "json"] } else { &[] };
             let pasted =
                 Whizbang::new(&db).args(&words[1..]).args(dry.iter().copied()).run().expect_status(0);
-            assert!(!pasted.stderr.contains("name one with --table"), "{command}: {}", pasted.stderr);
+            assert!(!pasted.stdout.contains("\"ambiguous\""), "{command}: {}", pasted.stdout);
         }
     }
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;

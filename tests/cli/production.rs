@@ -6,6 +6,7 @@ use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 async fn database_with_a_row() -> (TestDatabase, String) {
     let db = TestDatabase::new(Era::C).await;
@@ -75,6 +76,7 @@ async fn a_password_is_never_shown() {
 
 #[tokio::test]
 async fn overriding_a_production_profile_by_variable_is_reported() {
+    let mut screens = Screens::new();
     let (db, id) = database_with_a_row().await;
     let config = |environment: &str| {
         format!(
@@ -84,16 +86,19 @@ async fn overriding_a_production_profile_by_variable_is_reported() {
     };
     let park = |program: Whizbang| program.args(["park", &id, "--reason", "r", "--yes"]).run();
     let told = park(Whizbang::new(&db).config(&config("Production"))).expect_status(0).stderr;
-    let warning = "warning: WHIZBANG_DATABASE_URL sets the default profile live aside";
-    assert!(told.contains(warning) && told.contains(db.name()), "{told}");
+    assert!(told.contains("WHIZBANG_DATABASE_URL") && told.contains(db.name()), "{told}");
+    screens.add_text("overridden", told);
     for program in [
         Whizbang::new(&db).config(&config("staging")),
         Whizbang::new(&db).config(&config("production")).args(["--profile", "live"]),
         Whizbang::new(&db).config(&config("production")).args(["--database-url", &db.operator_url()]),
     ] {
-        let silent = park(program).stderr;
-        assert!(!silent.contains("aside"), "{silent}");
+        screens.add_text("no override", park(program).stderr);
     }
     let read = Whizbang::new(&db).config(&config("production")).args(["overview"]).run().expect_status(0);
-    assert!(!read.stderr.contains("aside"), "a read has no question to miss: {}", read.stderr);
+    assert!(
+        !read.stderr.contains("WHIZBANG_DATABASE_URL"),
+        "a read has no question to miss: {}",
+        read.stderr
+    );
 }

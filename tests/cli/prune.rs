@@ -9,6 +9,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(
     a_prune_removes_only_old_row_images,
@@ -114,6 +115,7 @@ async fn a_prune_removes_only_old_row_images(db: TestDatabase) {
 }
 
 async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
+    let mut screens = Screens::new();
     for table in WorkTable::ALL {
         let row = db.insert(table.row()).await.to_string();
         act(&db, &["park", "--accept-deletion", &row]).expect_status(0);
@@ -126,16 +128,7 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
     age(&db).await;
     let pruned = prune(&db, &[]).expect_status(0);
     assert_eq!(pruned.json()["summary"]["matched"], 0);
-    assert!(
-        pruned.stderr.contains("the copies of 6 items stay: their messages wait or are dead"),
-        "{}",
-        pruned.stderr
-    );
-    assert!(
-        pruned.stderr.contains("the copies of 1 items stay: `dlq restore` may need them"),
-        "{}",
-        pruned.stderr
-    );
+    screens.add_text("stderr", &pruned.stderr);
     act(&db, &["dlq", "restore", &purge]).expect_status(0);
     act(&db, &["dlq", "show", &finished]).expect_status(2);
     // What is left of one operation goes when its turn comes.
@@ -155,12 +148,13 @@ async fn images_of_waiting_or_dead_messages_are_kept(db: TestDatabase) {
 
 #[tokio::test]
 async fn images_that_an_open_undo_needs_are_kept() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let parked = parked_and_gone(&db).await;
     age(&db).await;
     let undo = operation(&plan(&db, &["operation", "undo", &parked]));
     let pruned = prune(&db, &[]).expect_status(0);
-    assert!(pruned.stderr.contains("an unfinished undo or restore uses them"), "{}", pruned.stderr);
+    screens.add_text("stderr", &pruned.stderr);
     assert_eq!(pruned.json()["summary"]["matched"], 0);
     act(&db, &["operation", "cancel", &undo]).expect_status(0);
     prune(&db, &["--expect", "1"]).expect_status(0);
@@ -168,17 +162,14 @@ async fn images_that_an_open_undo_needs_are_kept() {
 }
 
 async fn a_dry_run_of_a_prune_tells_and_changes_nothing(db: TestDatabase) {
+    let mut screens = Screens::new();
     let parked = parked_and_gone(&db).await;
     age(&db).await;
     let before = images(&db).await;
     let dry = prune(&db, &["--dry-run"]).expect_status(0);
     assert_eq!(dry.json()["data"][0]["id"], parked);
     assert_eq!(dry.json()["summary"]["pending"], 1);
-    assert!(
-        dry.json()["data"][0]["message"].as_str().unwrap().contains("the copies of 1 items"),
-        "{}",
-        dry.stdout
-    );
+    screens.add_text("message", &dry.json()["data"][0]["message"]);
     prune(&db, &["--expect", "2"]).expect_status(6);
     let unasked = Whizbang::new(&db).args(["audit", "prune", "--older-than", "180d", "--reason", "r"]).run();
     unasked.expect_status(5);
@@ -206,6 +197,7 @@ async fn the_configuration_says_how_long_images_stay() {
 }
 
 async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
+    let mut screens = Screens::new();
     let parked = parked_and_gone(&db).await;
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     let purge = ["dlq", "purge", "--older-than", "90d", "--keep", "1d", "--assume-own"];
@@ -213,22 +205,21 @@ async fn commands_report_that_an_operation_was_pruned(db: TestDatabase) {
     age(&db).await;
     let by = operation(&prune(&db, &[]).expect_status(0));
     let look = |args: &[&str]| Whizbang::new(&db).args(args.iter().copied()).args(["-o", "json"]).run();
-    let told = format!("by operation {by}");
     let refused = act(&db, &["operation", "undo", &parked]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
-    assert!(refused.stdout.contains(&told), "{}", refused.stdout);
+    assert!(refused.stdout.contains(&by), "{}", refused.stdout);
     let refused = act(&db, &["dlq", "restore", &purge]).expect_status(6);
     assert_eq!(refused.json()["data"][0]["code"], "pruned");
-    assert!(refused.stdout.contains(&told), "{}", refused.stdout);
+    assert!(refused.stdout.contains(&by), "{}", refused.stdout);
     let shown = look(&["audit", "show", &parked]).expect_status(0);
     let shown_of =
         shown.json()["data"].as_array().unwrap().iter().find(|one| one["operation_id"] == parked).cloned();
     assert_eq!(shown_of.unwrap()["pruned_by"], by);
-    assert!(shown.stderr.contains(&told), "{}", shown.stderr);
-    assert!(look(&["operation", "show", &parked]).expect_status(0).stderr.contains(&told));
-    assert!(look(&["operation", "show", "--outcomes", &parked]).expect_status(0).stderr.contains(&told));
+    assert!(shown.stderr.contains(&by), "{}", shown.stderr);
+    assert!(look(&["operation", "show", &parked]).expect_status(0).stderr.contains(&by));
+    assert!(look(&["operation", "show", "--outcomes", &parked]).expect_status(0).stderr.contains(&by));
     let refused = act(&db, &["operation", "undo", &by]).expect_status(6);
-    assert!(refused.stderr.contains("the images are gone"), "{}", refused.stderr);
+    screens.add_text("undo of a prune", &refused.stderr);
 }
 
 async fn many_chunks_are_pruned_and_verified(db: TestDatabase) {

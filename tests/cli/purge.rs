@@ -107,7 +107,7 @@ async fn what_was_purged_comes_back_as_it_was(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     let purged = purge(&db, &["--chunk", "4", "--keep", "90d"]).expect_status(0);
     assert_eq!((totals(&purged), count(&db).await), ([6, 0, 0], 0));
-    let back = format!("take back: whizbang dlq restore {}", operation(&purged));
+    let back = format!("whizbang dlq restore {}", operation(&purged));
     assert!(purged.stderr.contains(&back), "{}", purged.stderr);
     let restore = ["restore", &operation(&purged), "--chunk", "4"];
     dlq(&db, &[&restore[..], &["--dry-run"]].concat()).expect_status(0);
@@ -147,9 +147,9 @@ async fn what_is_no_longer_finished_stays(db: TestDatabase) {
     let plan = dlq(&db, &["purge", "--older-than", "30d", "--plan-only"]).expect_status(0);
     db.execute(&format!("UPDATE wh_dead_letters SET recovery_status = 0 WHERE dead_letter_id = '{id}'"))
         .await;
-    let apply = ["operation", "apply", &operation(&plan), "--yes", "--reason", "r"];
+    let apply = ["operation", "apply", &operation(&plan), "--yes", "--reason", "r", "-o", "json"];
     let output = Whizbang::new(&db).args(apply).run().expect_status(6);
-    assert!(output.stderr.contains("neither recovered nor given up"), "{}", output.stderr);
+    assert!(output.stdout.contains("\"unfinished\""), "{}", output.stdout);
     assert_eq!(count(&db).await, 1);
 }
 
