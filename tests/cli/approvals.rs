@@ -8,6 +8,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::screens::Screens;
 
 on_every_era!(a_reservation_starts_only_after_approval);
 
@@ -122,6 +123,7 @@ async fn a_small_change_needs_no_approval() {
 }
 
 async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let guarded = GuardedDatabase::of(db, 3).await;
     let policy = ["policy", "set", "replay", "--over", "2", "--reason", "r", "--yes"];
     Whizbang::new(&guarded.db).by_owner().args(policy).run().expect_status(0);
@@ -138,7 +140,7 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
         assert_eq!(guarded.held().await, 0);
         guarded.run(&guarded.omar, &["operation", "approve", &id, "--yes"]).expect_status(0);
         let done = guarded.apply(&id).expect_status(0);
-        assert!(done.stderr.contains("3 dead letters are held for the operation"), "{}", done.stderr);
+        screens.add_text("stderr", &done.stderr);
         assert_eq!(done.json()["summary"]["done"], 3);
     }
     guarded.record_is_whole();
@@ -146,10 +148,11 @@ async fn a_reservation_starts_only_after_approval(db: TestDatabase) {
 
 #[tokio::test]
 async fn nobody_approves_what_they_planned_not_even_through_psql() {
+    let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
     let id = guarded.hold();
     let refused = guarded.run(&guarded.maria, &["operation", "approve", &id, "--yes"]).expect_status(9);
-    assert!(refused.stderr.contains("second person"), "{}", refused.stderr);
+    screens.add(&refused);
     let decide = format!(
         "SELECT whizbang_operator.decide_operation(operation_id, plan_digest, 'approved', '{{\"reason\": \"r\"}}')
          FROM whizbang_operator.operations WHERE operation_id = '{id}'"
@@ -330,6 +333,7 @@ async fn the_planner_may_cancel_a_waiting_operation() {
 
 #[tokio::test]
 async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
+    let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
     let ids: Vec<String> = sqlx::query_scalar("SELECT dead_letter_id::text FROM wh_dead_letters")
         .fetch_all(&mut guarded.db.connect().await)
@@ -337,11 +341,7 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
         .unwrap();
     let args: Vec<&str> = ["dlq", "hold"].into_iter().chain(ids.iter().map(String::as_str)).collect();
     let preview = guarded.run(&guarded.maria, &[&args[..], &["--dry-run"]].concat()).expect_status(0);
-    assert!(
-        preview.stderr.contains("would need: --yes, the approval of a second person"),
-        "{}",
-        preview.stderr
-    );
+    screens.add_text("stderr", &preview.stderr);
     assert_eq!(preview.json()["summary"]["pending"], 3);
     let waits = guarded.run(&guarded.maria, &[&args[..], &["--yes"]].concat()).expect_status(5);
     let id = waits.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
@@ -357,6 +357,7 @@ async fn a_change_by_ids_also_waits_for_approval_if_the_policy_requires_it() {
 
 #[tokio::test]
 async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
+    let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(1).await;
     guarded.db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('any', 0)").await;
     let letter: String = guarded.db.scalar("SELECT dead_letter_id::text FROM wh_dead_letters").await;
@@ -369,11 +370,10 @@ async fn a_change_that_cannot_wait_for_approval_is_refused_with_advice() {
             .stdin("{\"sku\": 7}")
             .run()
     };
-    let refused = edit(&[]).expect_status(5).stderr;
-    for said in
-        ["error: edit needs the approval", "nothing was changed", "whizbang policy show", "--break-glass"]
-    {
-        assert!(refused.contains(said), "no '{said}' in {refused}");
+    let refused = edit(&[]).expect_status(5);
+    screens.add(&refused);
+    for said in ["whizbang policy show", "--break-glass"] {
+        assert!(refused.stderr.contains(said), "no '{said}' in {}", refused.stderr);
     }
     assert_eq!(guarded.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
     edit(&["--break-glass"]).expect_status(0);
@@ -412,20 +412,21 @@ async fn a_skipped_approval_is_recorded_permanently() {
 
 #[tokio::test]
 async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
+    let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(3).await;
     let check = |status| {
         let line =
             Whizbang::new(&guarded.db).args(["check", "pending-approvals"]).run().expect_status(status);
         line.stdout.lines().next().unwrap().to_owned()
     };
-    assert!(check(0).contains("0 operations wait"));
+    screens.add_text("nothing waits", check(0));
     let id = guarded.hold();
     let waits = check(1);
-    assert!(waits.contains("1 operation waits for an approval, the first planned "), "{waits}");
+    screens.add_text("one waits", &waits);
     assert!(waits.contains(&format!(": whizbang operation show {id}")), "{waits}");
     guarded.run(&guarded.maria, &["operation", "apply", &id, "--yes", "--break-glass"]).expect_status(0);
     let broken = check(1);
-    assert!(broken.contains("1 operation went on without within a day, the last by "), "{broken}");
+    screens.add_text("broken glass", &broken);
     assert!(broken.contains(&format!("whizbang audit show {id}")), "{broken}");
     guarded
         .db
@@ -436,6 +437,7 @@ async fn check_warns_of_pending_approvals_and_for_a_day_after_broken_glass() {
 
 #[tokio::test]
 async fn the_policy_is_set_by_its_owner_alone() {
+    let mut screens = Screens::new();
     let guarded = GuardedDatabase::new(2).await;
     let rules = || {
         let rules = Whizbang::new(&guarded.db).args(["policy", "show", "-o", "csv"]).run().expect_status(0);
@@ -455,7 +457,7 @@ async fn the_policy_is_set_by_its_owner_alone() {
         guarded.db.execute(sql).await;
         let refused =
             guarded.run(&guarded.maria, &["policy", "set", "hold", "--never", "--yes"]).expect_status(9);
-        assert!(refused.stderr.contains("by the owner"), "{}", refused.stderr);
+        screens.add(&refused);
         assert!(!refused.stderr.contains("migrate grants"), "no grant helps: {}", refused.stderr);
     }
     let set = |args: &[&str]| {

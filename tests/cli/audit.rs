@@ -11,6 +11,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 const OPERATOR_SCHEMA: &str = concat!(
     include_str!("../../migrations/operator/0001_operations.sql"),
@@ -120,6 +121,7 @@ async fn an_operation_shows_what_it_changed(db: TestDatabase) {
 }
 
 async fn a_list_tells_what_was_taken_back(db: TestDatabase) {
+    let mut screens = Screens::new();
     let [kept, other] = [db.insert(DeadLetter::outbox()).await, db.insert(DeadLetter::outbox()).await];
     let undone = change(&db, "hold", other, &[]);
     change(&db, "hold", kept, &[]);
@@ -132,11 +134,8 @@ async fn a_list_tells_what_was_taken_back(db: TestDatabase) {
     assert_eq!(listed, [(undo, json!(null)), (hold.clone(), json!(null)), (hold, json!(1))]);
     // Only output for people suggests a next step.
     let table = audit(&db, &["list"]).expect_status(0);
-    for told in
-        ["1 held", "  > broker was down", "taken back since", &format!("whizbang audit show {undone}")]
-    {
-        assert!(table.stdout.contains(told), "{told}: {}", table.stdout);
-    }
+    screens.add(&table);
+    assert!(table.stdout.contains(&format!("whizbang audit show {undone}")), "{}", table.stdout);
     assert_eq!(audit(&db, &["list", "-o", "ndjson"]).expect_status(0).stderr, "");
     let items = |result: &str| {
         let shown = audit(&db, &["show", &undone, "--result", result, "-o", "json"]).expect_status(0).json();
@@ -472,6 +471,7 @@ async fn changed_columns_are_redacted_by_the_configured_keys() {
 
 #[tokio::test]
 async fn a_report_says_when_it_leaves_messages_of_the_operation_out() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     for count in [50, 51] {
         let mut promote = "promote --report --generation g --reason test --yes".to_owned();
@@ -480,7 +480,7 @@ async fn a_report_says_when_it_leaves_messages_of_the_operation_out() {
         }
         let output = Whizbang::new(&db).args(promote.split(' ')).run().expect_status(0);
         assert_eq!(output.stdout.matches("- message: ").count(), 50);
-        assert_eq!(output.stderr.contains("only 50 messages"), count > 50, "{}", output.stderr);
+        screens.add_text(&format!("stderr for {count} messages"), &output.stderr);
     }
 }
 

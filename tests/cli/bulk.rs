@@ -19,6 +19,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::{on_every_era, on_newer_eras};
 
 on_newer_eras!(
@@ -73,6 +74,14 @@ fn summary(output: &Output) -> Value {
 fn totals(output: &Output) -> [u64; 5] {
     let summary = summary(output);
     ["matched", "done", "skipped", "failed", "pending"].map(|name| summary[name].as_u64().unwrap())
+}
+
+/// The lines that mention a flag or a command, for screens whose other lines depend on timing or on random ids.
+#[track_caller]
+fn lines_with(text: &str, name: &str) -> String {
+    let lines: Vec<&str> = text.lines().filter(|line| line.contains(name)).collect();
+    assert!(!lines.is_empty(), "no '{name}' in {text}");
+    lines.join("\n")
 }
 
 /// Matches a dead letter whose message is back. From era E on, it stays recovering until the message is handled.
@@ -271,12 +280,15 @@ async fn an_item_that_cannot_be_replayed_stops_no_other(db: TestDatabase) {
 }
 
 async fn an_unattended_selection_needs_an_expected_count(db: TestDatabase) {
+    let mut screens = Screens::new();
     fill(&db, 101).await;
     let refused = replay(&db, &["--yes"]).run().expect_status(2);
     assert!(refused.stderr.contains("--expect N"), "{}", refused.stderr);
-    for (flags, needed) in [(&[][..], "--yes --expect 101\n"), (&["--max-items", "101"], "--yes\n")] {
+    for flags in [&[][..], &["--max-items", "101"]] {
         let dry = replay(&db, &[&["--dry-run"], flags].concat()).run().expect_status(0);
-        assert!(dry.stderr.contains(&format!("the real run would need: {needed}")), "{}", dry.stderr);
+        let needed = lines_with(&dry.stderr, "--yes");
+        assert_eq!(needed.contains("--expect 101"), flags.is_empty(), "{needed}");
+        screens.add_text(&format!("with {flags:?}"), needed);
     }
     replay(&db, &["--yes", "--expect", "100"]).run().expect_status(6);
     replay(&db, &["--yes", "--max-items", "100"]).run().expect_status(6);
@@ -398,6 +410,7 @@ async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {
 }
 
 async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     fill(&db, 5).await;
     let instance = db.insert(Row::live_instance()).await;
     db.execute(&format!(
@@ -421,30 +434,27 @@ async fn a_plan_has_warnings_about_the_selection_as_a_whole(db: TestDatabase) {
         db.insert(Row::deduplication(message, 4)).await;
     }
     let plan = replay(&db, &["--dry-run"]).run().expect_status(0);
-    let warned = |part: &str| -> Option<u64> {
-        let lines = plan.json()["data"].as_array().unwrap().clone();
-        let line = lines
-            .iter()
-            .find(|line| line["by"] == "warning" && line["value"].as_str().unwrap().contains(part));
-        line.map(|line| line["count"].as_u64().unwrap())
-    };
-    assert_eq!(warned("held by an operator"), Some(1));
-    assert_eq!(warned("recovery now"), Some(3));
-    assert_eq!(warned("recovery later"), Some(1));
-    let swept =
-        if warned("at the next deploy").is_some() { "at the next deploy" } else { "held until campaign" };
-    assert_eq!(warned(swept), Some(1));
-    assert_eq!(warned("older generation than new"), Some(1));
-    assert_eq!(warned("arrived 3 times or more"), observed.then_some(1));
+    screens.add_text("plan", warnings_and_objections(&plan));
     // Items that a flag allows are still counted.
     db.execute("UPDATE wh_dead_letters SET recovery_status = 4 WHERE generation = 'new'").await;
     let given = replay(&db, &["--dry-run", "--override-disposition"]).run().expect_status(0);
-    let text = given.stdout;
-    assert!(text.contains("given-up, and --override-disposition was given"), "{text}");
-    assert!(!text.contains("\"given up\""), "told twice: {text}");
+    screens.add_text("with --override-disposition", warnings_and_objections(&given));
+}
+
+/// Sorted, because the order in a plan depends on random ids.
+fn warnings_and_objections(plan: &Output) -> String {
+    let report = plan.json();
+    let rows = report["data"].as_array().unwrap().iter();
+    let mut lines: Vec<String> = rows
+        .filter(|row| row["by"] == "warning" || row["by"] == "objection")
+        .map(|row| format!("{} {} {}", row["by"], row["value"], row["count"]))
+        .collect();
+    lines.sort();
+    lines.join("\n")
 }
 
 async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     fill(&db, 4).await;
     db.execute(
         "CREATE FUNCTION public.full() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE 'no room'; END $$;
@@ -455,6 +465,6 @@ async fn a_chunk_whose_record_fails_does_not_deny_the_chunks_before_it(db: TestD
     // A rate keeps the chunks on one connection, and so in their order.
     let stopped = replay(&db, &["--yes", "--chunk", "2", "--rate", "1000/s"]).run().expect_status(11);
     assert_eq!(state(&db).await, (2, 2));
-    assert!(stopped.stderr.contains("what was under way was not done"), "{}", stopped.stderr);
+    screens.add_text("stderr", &stopped.stderr);
     assert!(stopped.stderr.contains("operation resume"), "{}", stopped.stderr);
 }

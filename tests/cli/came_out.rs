@@ -22,7 +22,8 @@ async fn change(db: &TestDatabase, (on, meddling): (&str, &str), words: &[&str])
     let before = db.checksum_wh_tables().await;
     let refused = run(db, words);
     assert_eq!(refused.status, 6, "{words:?}: {} {}", refused.stdout, refused.stderr);
-    assert!(refused.stdout.contains("made something else of it"), "{words:?}: {}", refused.stdout);
+    let items = refused.json()["data"].as_array().unwrap().clone();
+    assert!(items.iter().any(|item| item["code"] == "server-refused"), "{words:?}: {items:?}");
     assert_eq!(db.checksum_wh_tables().await, before, "{words:?}");
     db.execute("DROP FUNCTION meddle() CASCADE").await;
     let done: Value = run(db, words).expect_status(0).json();

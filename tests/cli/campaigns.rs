@@ -9,6 +9,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_eras!([era_d D, era_e E, era_e_plus EPlus]
     a_campaign_is_shown_and_a_replay_into_it_warns,
@@ -27,6 +28,7 @@ fn held() -> Row {
 }
 
 async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let (probe, other) = (db.insert(held()).await, db.insert(held()).await);
     let before = run(&db, &["dlq", "campaigns", "-o", "json"]).expect_status(0).json();
     assert_eq!((&before["data"][0]["verdict"], &before["data"][0]["held"]), (&Value::Null, &json!(2)));
@@ -43,10 +45,10 @@ async fn a_campaign_is_shown_and_a_replay_into_it_warns(db: TestDatabase) {
     );
     let letter =
         |id: Uuid| run(&db, &["dlq", "show", &id.to_string(), "-o", "json"]).json()["data"][0].clone();
-    assert!(letter(probe)["campaign"].as_str().unwrap().contains("this is one of its probes"));
-    assert!(letter(other)["campaign"].as_str().unwrap().starts_with("pending, by build build-7"));
+    screens.add_text("campaign of a probe", &letter(probe)["campaign"]);
+    screens.add_text("campaign of another", &letter(other)["campaign"]);
     let replay = run(&db, &["replay", &other.to_string(), "--dry-run", "--reason", "r", "-o", "json"]).json();
-    assert!(replay["data"][0]["warnings"].to_string().contains("runs a canary campaign"), "{replay}");
+    screens.add_text("warnings", format!("{:#}", replay["data"][0]["warnings"]));
     // The probes succeeded, and the rest is released in waves.
     db.execute("UPDATE orders_svc.wh_dlq_probe_campaigns SET verdict = 1, probes_succeeded = 1, wave = 2")
         .await;
@@ -84,21 +86,23 @@ async fn a_released_cohort_is_recorded_and_comes_back_by_an_undo(db: TestDatabas
 }
 
 async fn one_refused_member_keeps_the_whole_cohort_held(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let schedule = db.insert(Row::schedule(1)).await;
     db.insert(held()).await;
     db.insert(held().occurrence_of(schedule, 1)).await;
     let before = db.checksum_wh_tables().await;
     let release = run(&db, &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"]);
     assert_ne!(release.status, 0, "{release:?}");
-    assert!(release.stdout.contains("or none") || release.stderr.contains("or none"), "{release:?}");
+    screens.add(&release);
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
 #[tokio::test]
 async fn a_service_without_campaigns_says_when_they_were_introduced() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let shown = run(&db, &["dlq", "campaigns"]).expect_status(0);
-    assert!(shown.stderr.contains("since September 2026"), "{}", shown.stderr);
+    screens.add(&shown);
     let release = run(&db, &["dlq", "release-cohort", ERROR, "--reason", "r", "--yes"]).expect_status(7);
-    assert!(release.stderr.contains("since September 2026"), "{}", release.stderr);
+    screens.add(&release);
 }

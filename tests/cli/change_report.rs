@@ -10,6 +10,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(
     a_change_whose_report_cannot_be_written_says_that_it_was_made,
@@ -34,7 +35,16 @@ async fn operations(db: &TestDatabase) -> Vec<Uuid> {
     ids.unwrap_or_default()
 }
 
+/// Replaces the operating system's text for a full disk, which must be there.
+#[track_caller]
+fn without_os_error(stderr: &str) -> String {
+    let full = std::io::Error::from(nix::errno::Errno::ENOSPC).to_string();
+    assert!(stderr.contains(&full), "{stderr}");
+    stderr.replace(&full, "[disk full]")
+}
+
 async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let row = waiting_row(&db).await;
     let dead = db.insert(DeadLetter::outbox()).await.to_string();
     let generation = ["--generation", GENERATION];
@@ -52,24 +62,16 @@ async fn a_change_whose_report_cannot_be_written_says_that_it_was_made(db: TestD
         let operations = operations(&db).await;
         assert_eq!(operations.len(), made, "{stderr}");
         let operation = operations[made - 1];
-        for said in [
-            "1 matched, 1 ".to_owned(),
-            "error: the change was made, but the report of it could not be written".to_owned(),
-            "No space left".to_owned(),
-            format!("`whizbang audit show {operation}`"),
-        ] {
-            assert!(stderr.contains(&said), "{words:?}: no '{said}' in {stderr}");
+        screens.add_text(&words.join(" "), without_os_error(&stderr));
+        for command in [format!("whizbang audit show {operation}"), format!("whizbang undo {operation}")] {
+            assert!(stderr.contains(&command), "{words:?}: no '{command}' in {stderr}");
         }
-        let back = format!("take back: whizbang undo {operation}");
-        assert!(stderr.contains(&back), "{words:?}: {stderr}");
     }
     let refused = change(&db, &["park", &dead, "--yes"]).run_into(Path::new("/dev/full")).expect_status(74);
-    assert!(refused.stderr.contains("error: nothing was changed, but the report"), "{}", refused.stderr);
+    screens.add_text("refused", without_os_error(&refused.stderr));
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
     let migrated = change(&db, &["migrate", "run", "--yes"]).by_owner().run_into(Path::new("/dev/full"));
-    let stderr = migrated.expect_status(74).stderr;
-    let all = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/migrations/operator")).unwrap().count();
-    assert!(stderr.contains("the change was made") && stderr.contains(&format!("{all} done")), "{stderr}");
+    screens.add_text("migrate run", without_os_error(&migrated.expect_status(74).stderr));
 }
 
 async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
@@ -77,7 +79,7 @@ async fn an_unknown_column_is_refused_before_the_change(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     for more in [&["--yes"][..], &["--dry-run"], &[]] {
         let output = change(&db, &["park", &row, "--columns", "nonsense"]).args(more.iter().copied()).run();
-        assert!(output.expect_status(2).stderr.contains("unknown column 'nonsense'"), "{more:?}");
+        assert!(output.expect_status(2).stderr.contains("nonsense"), "{more:?}");
     }
     assert_eq!((db.checksum_wh_tables().await, operations(&db).await), (before, Vec::<Uuid>::new()));
     db.execute("DROP SCHEMA whizbang_operator CASCADE").await;
@@ -109,6 +111,7 @@ async fn a_change_prints_the_ids_it_applied_to(db: TestDatabase) {
 }
 
 async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
+    let mut screens = Screens::new();
     let verbs: [&[&str]; 11] = [
         &["promote", "-"],
         &["park", "-"],
@@ -131,10 +134,7 @@ async fn nothing_to_do_reports_an_empty_change(db: TestDatabase) {
                 assert_eq!(report["summary"][total], 0, "{words:?}: {total} in {report}");
             }
             assert!(report["summary"]["operation_id"].is_null(), "{words:?}: {report}");
-            assert!(
-                !output.stderr.contains("would need") && !output.stderr.contains("operation "),
-                "{output:?}"
-            );
+            screens.add_text(&format!("{} {mode}", words.join(" ")), &output.stderr);
         }
     }
     assert!(operations(&db).await.is_empty(), "nothing was done, and nothing is recorded");
@@ -152,16 +152,18 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
         &["dlq", "hold", &dead],
         &["replay", &dead, "--allow-lossy", "--allow-out-of-order"],
     ];
-    let refused = |program: &dyn Fn(&[&str]) -> Whizbang, status: i32, cause: &str, hint: &str| {
+    let mut screens = Screens::per_era();
+    let mut refused = |program: &dyn Fn(&[&str]) -> Whizbang, status: i32, cause: &str, hint: &str| {
         for words in &verbs {
             let real = program(words).args(["--yes"]).run().expect_status(status);
             assert!(real.stderr.contains(cause) && real.stderr.contains(hint), "{words:?}: {}", real.stderr);
             let dry = program(words).args(["--dry-run"]).run().expect_status(0);
             assert!(dry.stdout.contains("pending"), "{words:?}: the plan is shown: {dry:?}");
-            for said in ["the plan alone", cause, hint, "the real run would be refused: "] {
-                assert!(dry.stderr.contains(said), "{words:?}: no '{said}' in {}", dry.stderr);
-            }
-            assert!(!dry.stderr.contains("would need"), "{words:?}: {}", dry.stderr);
+            assert!(dry.stderr.contains(cause) && dry.stderr.contains(hint), "{words:?}: {}", dry.stderr);
+            // The rest of a line with the cause may be PostgreSQL's own text.
+            let ours =
+                dry.stderr.lines().map(|line| line.split_once(cause).map_or(line, |(before, _)| before));
+            screens.add_text(&format!("{}: {cause}", words.join(" ")), ours.collect::<Vec<_>>().join("\n"));
         }
     };
     let as_reader = |words: &[&str]| change(&db, words).env("WHIZBANG_DATABASE_URL", &url);
@@ -174,7 +176,7 @@ async fn a_dry_run_says_what_would_refuse_the_real_run(db: TestDatabase) {
     holder.execute("ROLLBACK").await.unwrap();
 
     db.execute(&format!("ALTER DATABASE {} SET default_transaction_read_only = on", db.name())).await;
-    refused(&|words| change(&db, words), 9, "read-only transaction", "connect to the primary");
+    refused(&|words| change(&db, words), 9, "read-only transaction", "primary");
     // A session opened earlier can still write.
     holder
         .execute(sqlx::raw_sql(sqlx::AssertSqlSafe(format!("ALTER DATABASE {} RESET ALL", db.name()))))

@@ -12,6 +12,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
 on_every_era!(
@@ -193,9 +194,11 @@ async fn healthy(db: &TestDatabase) {
 }
 
 async fn every_check_is_ok_where_nothing_is_wrong(db: TestDatabase) {
+    let mut screens = Screens::new();
     healthy(&db).await;
     let answer = ask(&db, &[]);
-    assert_eq!((answer.status, answer.first.as_str()), (0, "WHIZBANG OK: 12 ok"), "{answer:#?}");
+    assert_eq!(answer.status, 0, "{answer:#?}");
+    screens.add_text("first line", &answer.first);
     assert_eq!(answer.long.len(), 12);
     let report = record(&db, &[]);
     let names: Vec<&str> =
@@ -266,6 +269,7 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
 
 #[tokio::test]
 async fn critical_outranks_unknown_which_outranks_warning() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::A).await;
     db.insert(Row::live_instance()).await;
     db.insert(Row::outbox().attempts(12).failed("boom").scheduled_in("4m")).await;
@@ -275,13 +279,11 @@ async fn critical_outranks_unknown_which_outranks_warning() {
     assert_eq!(ask(&db, &["poison", "dead-letters"]).status, 3);
     let worst = ask(&db, &["poison", "dead-letters", "-c", "poison=0"]);
     assert_eq!(worst.status, 2);
-    assert!(
-        worst.first.starts_with("WHIZBANG CRITICAL: 1 critical, 1 unknown; poison CRITICAL: "),
-        "{worst:#?}"
-    );
+    screens.add_text("first line", &worst.first);
 }
 
 async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase) {
+    let mut screens = Screens::new();
     healthy(&db).await;
     let letters = format!("{}.wh_dead_letters", db.era().dead_letter_schema());
     // The statement fails, and the transaction with it.
@@ -306,7 +308,8 @@ async fn a_check_that_cannot_know_is_unknown_and_stops_no_other(db: TestDatabase
     let answer = ask(&db, &[]);
     for name in ["parked-overdue", "invariants", "pending-approvals", "audit-chain"] {
         let line = answer.long(name);
-        assert!(line.contains("UNKNOWN") && line.contains("is missing"), "{line}");
+        assert!(line.starts_with(&format!("{name} UNKNOWN: ")), "{line}");
+        screens.add_text(name, line);
     }
     assert_eq!(answer.long.iter().filter(|line| line.contains(" OK: ")).count(), 8, "{answer:#?}");
 }
@@ -324,6 +327,7 @@ async fn a_check_that_fails_on_a_busy_server_stops_no_other() {
 
 #[tokio::test]
 async fn open_findings_count_by_severity() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let invariants = |severity: &str| {
         format!(
@@ -346,7 +350,8 @@ async fn open_findings_count_by_severity() {
     db.execute("ALTER TABLE public.wrong RENAME TO away").await;
     run(&warning, &["invariant", "check"]).expect_status(3);
     let unknown = ask(&warning, &[]);
-    assert!(unknown.status == 3 && unknown.first.contains("1 could not be checked"), "{unknown:#?}");
+    assert_eq!(unknown.status, 3, "{unknown:#?}");
+    screens.add_text("an invariant that cannot be queried", &unknown.first);
     assert_eq!(ask("", &[]).status, 0, "it is no invariant any more");
     db.execute("ALTER TABLE public.away RENAME TO wrong; INSERT INTO public.wrong VALUES ('a'), ('b')").await;
     for (config, status, bad) in [(&warning, 1, 0.0), (&critical, 2, 2.0)] {
@@ -392,6 +397,7 @@ async fn a_statement_that_takes_too_long_is_unknown() {
 }
 
 async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) {
+    let mut screens = Screens::new();
     let poison = || WorkTable::Inbox.row().attempts(12).failed("boom").scheduled_in("4m");
     let first = db.insert(poison()).await;
     assert_eq!(ask(&db, &["poison"]).status, 1);
@@ -407,8 +413,7 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
     assert_eq!(db.checksum_wh_tables().await, checksums);
     let silenced = ask(&db, &["poison"]);
     assert_eq!((silenced.status, silenced.value("poison")), (0, Some(1.0)));
-    assert!(silenced.first.contains("poison WARNING: 1 poison candidate"), "{silenced:#?}");
-    assert!(silenced.first.contains("acknowledged by ana until "), "{silenced:#?}");
+    screens.add_text("acknowledged", &silenced.first);
     let report = record(&db, &["poison", "instances", "-c", "instances=0:"]);
     assert_eq!((&report["summary"]["acknowledged"], &report["summary"]["warning"]), (&json!(1), &json!(0)));
     assert_eq!(
@@ -435,7 +440,7 @@ async fn an_acknowledgement_silences_while_nothing_gets_worse(db: TestDatabase) 
     assert_eq!(ask(&db, &["poison"]).status, 1);
     db.execute(&format!("DELETE FROM wh_inbox WHERE message_id = '{first}'")).await;
     let nothing = acknowledge(&["--until", "+1h", "--reason", "r"]);
-    assert!(nothing.status == 3 && nothing.stdout.contains("nothing to acknowledge"), "{nothing:#?}");
+    screens.add(&nothing.expect_status(3));
 }
 
 async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
@@ -480,6 +485,7 @@ async fn parked_rows_past_their_time_are_found(db: TestDatabase) {
 
 #[tokio::test]
 async fn the_end_of_the_audit_is_verified_in_bounded_time() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     Whizbang::new(&db).args(["dlq", "note", &id, "text", "--reason", "r", "--yes"]).run().expect_status(0);
@@ -492,8 +498,8 @@ async fn the_end_of_the_audit_is_verified_in_bounded_time() {
     let whole = ask(&db, &["audit-chain"]);
     assert_eq!(whole.status, 0, "{whole:#?}");
     let last: i64 = db.scalar("SELECT max(sequence) FROM whizbang_operator.audit").await;
-    let said = format!("records {} to {last} of {last} are whole", last - 199);
-    assert!(whole.first.contains(&said), "{whole:#?}");
+    assert!(whole.first.contains(&(last - 199).to_string()), "only the last 200: {whole:#?}");
+    screens.add_text("first line", &whole.first);
     for tampering in [
         format!("UPDATE audit SET body = body || ' ' WHERE sequence = {}", last - 3),
         format!("DELETE FROM audit WHERE sequence = {}", last - 5),

@@ -9,6 +9,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(database_values_are_offered_with_descriptions);
 
@@ -32,6 +33,7 @@ fn offered(db: &TestDatabase, line: &str) -> Vec<(String, String)> {
 }
 
 async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let message = db.insert(Row::outbox().stream(stream).failed("it's \"odd\": a\tb\nmore").parked()).await;
     let letter = db.insert(DeadLetter::outbox().reason(3).message_type("Orders.Placed")).await.to_string();
@@ -41,9 +43,10 @@ async fn database_values_are_offered_with_descriptions(db: TestDatabase) {
     }
     assert_eq!(offered(&db, "whizbang promote ")[0].0, message.to_string());
     let (id, about) = &offered(&db, "whizbang replay ")[0];
-    assert!(*id == letter && about.contains(", Placed: "), "{id} {about}");
+    assert!(*id == letter && about.contains("Placed"), "{id} {about}");
     let reasons = offered(&db, "whizbang dlq list --failure-reason ");
-    assert_eq!(reasons[0], ("serialization-error".to_owned(), "1 dead letter".to_owned()));
+    assert_eq!(reasons[0].0, "serialization-error");
+    screens.add_text("description of a failure reason", &reasons[0].1);
     assert!(reasons.iter().any(|(reason, _)| reason == "throttled"), "{reasons:?}");
     assert_eq!(offered(&db, "whizbang overview --schema ")[0].0, SCHEMA);
 
@@ -86,6 +89,7 @@ async fn completion_is_silent_when_the_database_does_not_answer() {
 
 #[test]
 fn profiles_and_commands_need_no_database() {
+    let mut screens = Screens::new();
     let program = || {
         Whizbang::without_database()
             .config("[profile.one]\nurl = 'postgresql://h'\n[profile.two]\nurl = 'postgresql://h'")
@@ -94,8 +98,8 @@ fn profiles_and_commands_need_no_database() {
     assert_eq!(ask(program(), "whizbang dlq --profile=t").stdout, "--profile=two\n");
     let of_profile = ask(program(), "whizbang --profile demo dlq his").stdout;
     assert!(of_profile.starts_with("histogram\t"), "{of_profile}");
-    assert!(ask(program(), "whizbang dlq his").stdout.starts_with("histogram\tCount dead letters"));
-    assert_eq!(ask(program(), "whizbang invariant check past").stdout, "past-cap-without-error\tbuilt in\n");
+    screens.add(&ask(program(), "whizbang dlq his"));
+    screens.add(&ask(program(), "whizbang invariant check past"));
 }
 
 #[test]

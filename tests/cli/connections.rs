@@ -9,6 +9,7 @@ use tempfile::TempDir;
 use whizbang::testing::server::{Listen, OwnedServer, Server, ServerSpec};
 
 use crate::support::command::{Output, Whizbang};
+use crate::support::screens::Screens;
 
 /// A certificate as OpenSSL made it for years, without extensions, and its key.
 const VERSION_1: &str = include_str!("../fixtures/certificates/version_1.pem");
@@ -97,10 +98,12 @@ fn quoted(text: &str) -> Vec<&str> {
 
 #[test]
 fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
+    let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
     server.show(VERSION_1, VERSION_1);
+    let without_port = |text: &str| text.replace(&format!(":{}", server.server.port()), ":[port]");
     let output = server.doctor("db.example", "sslmode=require").expect_status(8);
-    assert!(output.stderr.contains("certificate is of version 1"), "{}", output.stderr);
+    screens.add_text("a certificate of version 1", without_port(&output.stderr));
     // Run the advice as printed, except that psql is pointed at this server.
     let told = output.stderr.replace('\n', " ");
     let remedy = quoted(&told).into_iter().find(|command| command.starts_with("openssl")).unwrap().to_owned();
@@ -109,17 +112,14 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
 
     let trusted = server.data().join("server.crt");
     let roots = format!("sslrootcert={}", trusted.display());
-    assert!(
-        found(server.doctor("db.example", "sslmode=require"), "connection")
-            .contains("server is not verified")
-    );
+    let unverified = found(server.doctor("db.example", "sslmode=require"), "connection");
+    screens.add_text("without a root certificate", without_port(&unverified));
     for mode in ["verify-ca", "verify-full", "require"] {
         let output = server.doctor("db.example", &format!("sslmode={mode}&{roots}"));
         let connection = found(output, "connection");
-        assert!(connection.contains("db.example") && connection.contains("at 127.0.0.1"), "{connection}");
-        assert!(connection.contains("verified by its certificate and name"), "{connection}");
+        screens.add_text(mode, without_port(&connection));
         let output = server.doctor("other.example", &format!("sslmode={mode}&{roots}")).expect_status(8);
-        assert!(output.stderr.contains("not for the name other.example"), "{}", output.stderr);
+        screens.add_text(&format!("{mode} with another name"), without_port(&output.stderr));
     }
 
     // The parameters that a managed service hands out, and the replacement that we suggest.
@@ -134,11 +134,12 @@ fn tls_verifies_the_host_name_and_the_advice_fixes_a_bad_certificate() {
     );
     let program = Whizbang::without_database().env("DATABASE_URL", url).env("SSL_CERT_FILE", trusted);
     let output = program.args(["doctor", "-o", "json"]).run();
-    assert!(found(output, "connection").contains("verified by its certificate and name"));
+    screens.add_text("as advised", without_port(&found(output, "connection")));
 }
 
 #[test]
 fn the_first_suitable_server_is_used() {
+    let mut screens = Screens::new();
     let mut primary = PrivateServer::start(tempfile::tempdir().unwrap());
     let copy = tempfile::tempdir().unwrap();
     drop(primary.server);
@@ -172,14 +173,13 @@ fn the_first_suitable_server_is_used() {
     drop(standby);
     assert!(found(taken("prefer-standby"), "connection").contains(&format!("127.0.0.1:{second}/")));
     let output = taken("standby").expect_status(8);
-    for told in ["127.0.0.1:1/postgres: nothing listens there", "the server is a primary"] {
-        assert!(output.stderr.contains(told), "{}", output.stderr);
-    }
+    screens.add(&output);
     assert!(!output.stderr.contains(password));
 }
 
 #[test]
 fn services_passwords_and_dotnet_connection_strings_work() {
+    let mut screens = Screens::new();
     let server = PrivateServer::start(tempfile::tempdir().unwrap());
     let (password, port) = (server.server.password().unwrap(), server.server.port());
     server.ask("CREATE ROLE ann LOGIN PASSWORD 'a@b#c;d'");
@@ -206,9 +206,6 @@ fn services_passwords_and_dotnet_connection_strings_work() {
     // A later part of the password may look like anything.
     let broken = format!("Host=127.0.0.1;Port={port};Username=ann;Password=a@b#c;d;Database=postgres");
     let output = program().env("WHIZBANG_DATABASE_URL", broken).run().expect_status(78);
-    assert!(
-        output.stderr.contains("in double quotes") && !output.stderr.contains("b#c"),
-        "{}",
-        output.stderr
-    );
+    assert!(!output.stderr.contains("b#c"), "{}", output.stderr);
+    screens.add(&output);
 }

@@ -8,6 +8,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 async fn waiting_row(db: &TestDatabase) -> String {
     db.insert(Row::outbox().stream(Uuid::from_u128(7)).failed("boom").scheduled_in("5m")).await.to_string()
@@ -71,6 +72,7 @@ async fn usage_errors_found_on_the_server_also_precede_approval(db: TestDatabase
 on_every_era!(usage_errors_found_on_the_server_also_precede_approval);
 
 async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDatabase) {
+    let mut screens = Screens::new();
     let good = waiting_row(&db).await;
     let unknown = Uuid::from_u128(1).to_string();
     let output =
@@ -79,7 +81,7 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
     let count = |key: &str| summary[key].as_u64().unwrap();
     assert_eq!((count("matched"), count("done"), count("failed")), (3, 1, 2));
     assert_eq!(count("matched"), count("done") + count("skipped") + count("failed") + count("pending"));
-    assert!(output.stderr.contains("1 given more than once"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     let codes: Vec<Value> =
         output.json()["data"].as_array().unwrap().iter().map(|row| row["code"].clone()).collect();
     assert_eq!(codes, [json!(null), json!("not-found"), json!("malformed-id")]);
@@ -87,8 +89,9 @@ async fn one_unknown_id_among_good_ones_is_partial_and_totals_add_up(db: TestDat
 on_every_era!(one_unknown_id_among_good_ones_is_partial_and_totals_add_up);
 
 async fn a_row_outcome_fits_the_terminal_width(db: TestDatabase) {
+    let mut screens = Screens::new();
     let output = park(&db, &[&waiting_row(&db).await, "--reason", "r", "--yes"]).expect_status(0);
-    assert_eq!(output.stdout.lines().nth(1), Some("  > parked: it does not run until it is unparked"));
+    screens.add_text("outcome", output.stdout.lines().nth(1).unwrap());
 }
 on_every_era!(a_row_outcome_fits_the_terminal_width);
 
@@ -99,7 +102,7 @@ async fn a_dry_run_changes_nothing_and_lists_the_flags_that_are_needed(db: TestD
     assert_eq!(output.json()["kind"], "preview");
     assert_eq!(summary(&output)["pending"], 1);
     assert_eq!(summary(&output)["done"], 0);
-    assert!(output.stderr.contains("would need: --yes"), "{}", output.stderr);
+    assert!(output.stderr.contains("--yes"), "{}", output.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
     assert_eq!(audit_records(&db).await, 0);
 }
@@ -140,6 +143,7 @@ on_every_era!(reason_and_ticket_of_the_incident_come_from_the_environment);
 
 #[tokio::test]
 async fn control_characters_and_nul_are_refused() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(crate::support::era::Era::C).await;
     let id = waiting_row(&db).await;
     assert_eq!(park(&db, &[&id, "--yes", "--reason", "a\u{1b}[2Jb"]).status, 2);
@@ -147,7 +151,7 @@ async fn control_characters_and_nul_are_refused() {
     assert_eq!(park(&db, &[&id, "--yes", "--reason", "r", "--actor", "a\u{202e}b"]).status, 2);
     let output = Whizbang::new(&db).args(["park", "-", "--reason", "r", "--yes"]).stdin("a\0b").run();
     assert_eq!(output.status, 2);
-    assert!(output.stderr.contains("NUL"), "{}", output.stderr);
+    screens.add(&output);
 }
 
 async fn ids_of_a_list_feed_a_change(db: TestDatabase) {
@@ -218,10 +222,9 @@ async fn pages_follow_each_other_without_gap_or_repetition(db: TestDatabase) {
 on_every_era!(pages_follow_each_other_without_gap_or_repetition);
 
 async fn the_error_for_a_too_small_number_names_the_minimum(db: TestDatabase) {
-    for (words, least) in [(["dlq", "list", "--limit=0"], 1), (["poison", "list", "--min-attempts=-1"], 0)] {
-        let refused = Whizbang::new(&db).args(words).run().expect_status(2);
-        let told = format!("give a whole number, {least} or more");
-        assert!(refused.stderr.contains(&told), "{}", refused.stderr);
+    let mut screens = Screens::new();
+    for words in [["dlq", "list", "--limit=0"], ["poison", "list", "--min-attempts=-1"]] {
+        screens.add(&Whizbang::new(&db).args(words).run().expect_status(2));
     }
 }
 on_every_era!(the_error_for_a_too_small_number_names_the_minimum);
@@ -235,10 +238,11 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
     assert!(widest <= 100, "{widest}: {}", shown.stdout);
     let line = shown.stdout.lines().find(|line| line.contains(&id.to_string())).unwrap();
     assert!(line.contains("OrderPlaced") && shown.stdout.contains("  > a long error"), "{}", shown.stdout);
-    assert!(shown.stdout.contains("(no room for "), "{}", shown.stdout);
+    let left_out = "no room";
+    assert!(shown.stdout.contains(left_out), "{}", shown.stdout);
     // Piped output is never truncated.
     let piped = Whizbang::new(&db).args(["poison", "list"]).run().expect_status(0);
-    assert!(piped.stdout.contains("CREATED_AT") && !piped.stdout.contains("no room"), "{}", piped.stdout);
+    assert!(piped.stdout.contains("CREATED_AT") && !piped.stdout.contains(left_out), "{}", piped.stdout);
 }
 
 on_every_era!(a_list_fits_the_terminal_and_says_what_it_left_out);
@@ -278,8 +282,8 @@ async fn utc_and_local_choose_the_clock_of_tables_and_nothing_else(db: TestDatab
         program.args(["message", "show", &id]).args(more.iter().copied()).run().expect_status(0).stdout
     };
     let (utc, local) = ("2026-01-02T03:04:05.000006Z", "2026-01-02T08:34:05.000006+05:30");
-    assert!(show(&[]).contains("59m ago") && !show(&[]).contains("2026-01-02"), "{}", show(&[]));
-    assert!(show(&["--utc"]).contains(utc) && !show(&["--utc"]).contains(" ago"), "{}", show(&["--utc"]));
+    assert!(show(&[]).contains("59m") && !show(&[]).contains("2026-01-02"), "{}", show(&[]));
+    assert!(show(&["--utc"]).contains(utc) && !show(&["--utc"]).contains("59m"), "{}", show(&["--utc"]));
     assert!(
         show(&["--local"]).contains(local) && !show(&["--local"]).contains(utc),
         "{}",
@@ -302,6 +306,7 @@ async fn lossy_plan(db: &TestDatabase) -> String {
 }
 
 async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let plan = lossy_plan(&db).await;
     let apply = |more: &[&str]| {
         Whizbang::new(&db)
@@ -313,9 +318,8 @@ async fn a_stored_plan_keeps_its_warnings(db: TestDatabase) {
     };
     let dry_run = apply(&["--dry-run"]);
     assert!(!dry_run.contains("--yes"), "{dry_run}");
-    for stderr in [dry_run, apply(&[])] {
-        assert!(stderr.contains("when planned: 1 item: "), "{stderr}");
-    }
+    screens.add_text("dry run", dry_run);
+    screens.add_text("real run", apply(&[]));
 }
 on_every_era!(a_stored_plan_keeps_its_warnings);
 

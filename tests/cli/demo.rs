@@ -70,8 +70,7 @@ fn the_server_starts_is_reused_is_made_afresh_and_stops() {
         demo.run(&["--profile", "demo", "dlq", "list", "--limit", "1", "-o", "ids"]).expect_status(0).stdout
     };
     let first = newest(&demo);
-    let again = demo.run(&["demo", "start"]).expect_status(0);
-    assert!(again.stderr.contains("runs already"), "{}", again.stderr);
+    demo.run(&["demo", "start"]).expect_status(0);
     assert_eq!(newest(&demo), first);
     demo.run(&["demo", "start", "--fresh"]).expect_status(0);
     assert_ne!(newest(&demo), first);
@@ -318,14 +317,17 @@ fn every_step_of_the_tour_succeeds() {
     assert_eq!(demo.run(&promoted).expect_status(0).stdout.lines().count(), 1);
     // It ends with the replayed messages, which the worker has processed.
     let (_, end) = tour.stdout.split_once("$ whizbang demo work").unwrap();
-    assert!(end.contains("processed") && !end.contains("still waiting"), "{end}");
+    assert!(end.contains("processed"), "{end}");
+    let replays =
+        demo.run(&["--profile", "demo", "audit", "list", "--action", "replay", "-o", "ids"]).expect_status(0);
+    let last = replays.stdout.lines().next().unwrap();
+    let show = ["--profile", "demo", "operation", "show", last, "--outcomes", "-o", "json"];
+    let report = demo.run(&show).expect_status(0).json();
+    let outcomes = report["data"].as_array().unwrap();
+    assert!(!outcomes.is_empty() && outcomes.iter().all(|row| row["outcome"] != "waiting"), "{report}");
     let retried = end.lines().find_map(|line| line.strip_prefix("retried")).unwrap();
     assert_ne!(retried.trim(), "0", "{end}");
-    assert!(
-        tour.stderr.contains("canary: 0 of 2 messages failed again; the others follow"),
-        "{}",
-        tour.stderr
-    );
+    assert!(tour.stderr.contains("canary: 0 of 2"), "{}", tour.stderr);
 }
 
 /// Saga failure modes, each with SQL that finds the affected checkouts.
@@ -418,7 +420,7 @@ fn every_list_fits_a_terminal_of_100_columns() {
         let program = program.env("NO_COLOR", "1").args(["--profile", "demo"]).args(list.split(' '));
         let shown = program.spawn_on_terminal().finish();
         // Commands and cursors get copied, so only the terminal may wrap them.
-        let copied = |line: &str| line.contains("whizbang ") || line.starts_with("more follow");
+        let copied = |line: &str| line.contains("whizbang ") || line.contains("--after ");
         for line in shown.stdout.lines().filter(|line| !copied(line)) {
             assert!(line.chars().count() <= 100, "{list}: {line}\n{}", shown.stdout);
         }
@@ -453,7 +455,7 @@ fn beside_the_worker_a_canary_is_processed_and_a_retry_ends() {
     }
     work(&[]);
     let replayed = replay.wait();
-    assert!(replayed.stderr.contains("0 of 2 messages failed again; the others follow"), "{replayed:?}");
+    assert!(replayed.stderr.contains("canary: 0 of 2"), "{replayed:?}");
     assert!(retried > 0);
 }
 

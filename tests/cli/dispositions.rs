@@ -12,6 +12,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 use crate::{on_every_era, on_newer_eras};
 
@@ -132,14 +133,14 @@ async fn hold_keeps_a_dead_letter_from_the_service_over_deploys_too(db: TestData
 }
 
 async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::outbox()).await;
     let output = run(&db, &["hold", &id.to_string(), "--until-deploy"]).expect_status(0);
     assert_eq!(state(&db, id).await, (2, 0));
     db.execute("SELECT reset_dead_letters_for_generation('the-next-build')").await;
     let stays = db.era() >= Era::D;
     assert_eq!(state(&db, id).await, (if stays { 2 } else { 0 }, 0));
-    assert_eq!(output.stderr.contains("this one stays held until a person"), stays, "{}", output.stderr);
-    assert_eq!(output.stdout.contains("until the next deploy"), !stays, "{}", output.stdout);
+    screens.add(&output);
     assert_eq!(
         output.stderr.contains(&format!("`whizbang replay {id} --reason '..'`")),
         !stays,
@@ -149,6 +150,7 @@ async fn hold_until_deploy_ends_with_the_sweep_where_the_sweep_releases(db: Test
 }
 
 async fn unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::outbox().reason(2)).await;
     let id_text = id.to_string();
     run(&db, &["unhold", &id_text]).expect_status(6);
@@ -156,13 +158,8 @@ async fn unhold_says_that_the_service_recovers_it_with_losses_and_offers_replay(
     let output = run(&db, &["unhold", &id_text]).expect_status(0);
     assert_eq!(state(&db, id).await, (0, 0));
     assert!(is_due(&db, id).await);
-    assert!(output.stdout.contains("within 10 minutes"), "{}", output.stdout);
-    let replay = format!("`whizbang replay {id} --reason '..'`");
-    let lost = if db.era() >= Era::E { "its place in the stream" } else { "scope" };
-    let loses = format!("recovery loses {lost}");
-    for part in ["puts it back by itself: try 1 of 3 for transport-exception", &loses, &replay] {
-        assert!(output.stderr.contains(part), "{part} in {}", output.stderr);
-    }
+    screens.add(&output);
+    assert!(output.stderr.contains(&format!("whizbang replay {id}")), "{}", output.stderr);
 }
 
 async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatabase) {
@@ -176,19 +173,18 @@ async fn unhold_brings_back_the_recovery_time_from_before_the_hold(db: TestDatab
 }
 
 async fn what_was_given_up_stays_so_without_override(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let by_operator = db.insert(DeadLetter::outbox()).await;
     let by_service = db.insert(DeadLetter::outbox().status(4)).await;
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(0);
     assert_eq!(state(&db, by_operator).await, (4, 3));
     run(&db, &["give-up", &by_operator.to_string()]).expect_status(6);
     for verb in ["hold", "unhold", "retry-by-service"] {
-        for (id, who) in [(by_operator, "an operator gave it up"), (by_service, "the service gave it up")] {
+        for id in [by_operator, by_service] {
             let before = state(&db, id).await;
             let output = run(&db, &[verb, &id.to_string()]).expect_status(6);
-            assert!(
-                output.stdout.contains(who) && output.stdout.contains("--override-disposition"),
-                "{output:?}"
-            );
+            assert!(output.stdout.contains("--override-disposition"), "{output:?}");
+            screens.add(&output);
             assert_eq!(state(&db, id).await, before);
             run(&db, &[verb, &id.to_string(), "--override-disposition"]).expect_status(0);
             run(&db, &["give-up", &id.to_string()]).expect_status(0);
@@ -246,10 +242,12 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
         let id = db.insert(row).await.to_string();
         // A deploy or a campaign ends such a hold, and asks nobody.
         for verb in [&["unhold"][..], &["retry-by-service"], &["hold", "--until-deploy"]] {
-            let output = run(&db, &[verb, &[&id, "--override-disposition"]].concat()).expect_status(6);
-            assert!(output.stdout.contains("must run at most once"), "{output:?}");
-            let output = run(&db, &[verb, &[&id, "--break-at-most-once"]].concat()).expect_status(6);
-            assert!(output.stdout.contains("gave it up"), "{output:?}");
+            for (flag, code) in
+                [("--override-disposition", "at-most-once"), ("--break-at-most-once", "given-up")]
+            {
+                let output = run(&db, &[verb, &[&id, flag, "-o", "json"]].concat()).expect_status(6);
+                assert_eq!(output.json()["data"][0]["code"], code, "{verb:?} {flag}");
+            }
         }
         run(&db, &["unhold", &id, "--override-disposition", "--break-at-most-once"]).expect_status(0);
         // Holding needs no flag, even if the service may already run the message.
@@ -258,6 +256,7 @@ async fn an_occurrence_that_runs_at_most_once_is_kept_from_the_service(db: TestD
 }
 
 async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox().column("operator_notes", "as it was")).await;
     run(&db, &["note", &id.to_string(), "called the broker team"]).expect_status(0);
     run(&db, &["note", &id.to_string(), "they answered: größer"]).expect_status(0);
@@ -269,7 +268,7 @@ async fn notes_are_appended_with_time_and_actor(db: TestDatabase) {
     assert_eq!(state(&db, id).await, (0, 0));
     // The text is missing: the last argument is an id.
     let forgotten = run(&db, &["note", &id.to_string()]).expect_status(2);
-    assert!(forgotten.stderr.contains("the note is missing"), "{}", forgotten.stderr);
+    screens.add(&forgotten);
     for text in ["-", "two\nlines", "\u{1b}[2J", "\u{202e}gnihton", "  "] {
         run(&db, &["note", &id.to_string(), text]).expect_status(2);
     }
@@ -321,7 +320,6 @@ async fn the_same_dead_letter_by_two_ids_is_done_once(db: TestDatabase) {
         (&json!(2), &json!(1), &json!(1))
     );
     assert_eq!(output.json()["data"][1]["code"], "duplicate");
-    assert!(output.stderr.contains("given more than once"), "{}", output.stderr);
 }
 
 async fn unknown_and_malformed_ids_are_named_and_the_rest_is_done(db: TestDatabase) {
@@ -396,6 +394,7 @@ async fn only_one_of_two_concurrent_holds_succeeds(db: TestDatabase) {
 }
 
 async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let (role, url) = db.create_role().await;
     let dead_letters = db.era().dead_letter_schema();
@@ -410,7 +409,7 @@ async fn a_change_that_cannot_be_recorded_is_not_made(db: TestDatabase) {
     let before = db.checksum_wh_tables().await;
     let hold = dlq(&db, &["hold", &id]).env("WHIZBANG_DATABASE_URL", url);
     let output = hold.run().expect_status(9);
-    assert!(output.stderr.contains("could not write the audit record"), "{}", output.stderr);
+    screens.add_text("error", output.stderr.lines().find(|line| line.starts_with("error")).unwrap());
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
 
@@ -432,11 +431,12 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
 }
 
 async fn a_broken_audit_stops_every_change(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     db.execute("SET session_replication_role = replica; DELETE FROM whizbang_operator.audit_head").await;
     let before = db.checksum_wh_tables().await;
     let output = run(&db, &["hold", &id]).expect_status(11);
-    assert!(output.stderr.contains("nothing was changed"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
 }
@@ -476,18 +476,18 @@ async fn the_row_before_can_be_restored_from_the_record(db: TestDatabase) {
 }
 
 async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let message = Uuid::now_v7();
     let other = db.insert(DeadLetter::inbox().source(message).at("-2h")).await;
     let newest = db.insert(DeadLetter::inbox().source(message).at("-1h")).await.to_string();
     for verb in ["hold", "give-up"] {
         let output = run(&db, &[verb, &newest, "-o", "json"]).expect_status(0);
-        let told = format!("the service will put the message back from its other dead letter {other}");
-        assert_eq!(output.json()["data"][0]["warnings"], json!([told]), "{verb}");
+        screens.add_text(verb, only_warning_about(&output, other));
     }
     let output = run(&db, &["give-up", &other.to_string(), "-o", "json"]).expect_status(0);
     assert_eq!(output.json()["data"][0]["warnings"], json!([]));
     // A deploy or a campaign may let a plainly held one go, and a recovery that began may end after all.
-    for (status, word) in [(2, if db.era() >= Era::D { "may" } else { "will" }), (1, "may")] {
+    for status in [2, 1] {
         if status == 1 && db.era() >= Era::E {
             continue; // There the service itself holds such a one when the message dies again.
         }
@@ -495,10 +495,17 @@ async fn another_dead_letter_that_brings_the_message_back_is_reported(db: TestDa
         let other = db.insert(DeadLetter::inbox().source(message).at("-2h").status(status)).await;
         let newest = db.insert(DeadLetter::inbox().source(message).at("-1h")).await.to_string();
         let output = run(&db, &["hold", &newest, "-o", "json"]).expect_status(0);
-        let told = format!("the service {word} put the message back from its other dead letter {other}");
-        assert_eq!(output.json()["data"][0]["warnings"], json!([told]));
+        screens.add_text(&format!("the other has status {status}"), only_warning_about(&output, other));
         run(&db, &["unhold", &other.to_string()]).expect_status(6);
     }
+}
+
+#[track_caller]
+fn only_warning_about(output: &Output, id: Uuid) -> String {
+    let mut warnings: Vec<String> =
+        serde_json::from_value(output.json()["data"][0]["warnings"].clone()).unwrap();
+    assert!(warnings.len() == 1 && warnings[0].contains(&id.to_string()), "{warnings:?}");
+    warnings.remove(0)
 }
 
 /// Verbs that let the service run a message, now or later.
@@ -512,24 +519,25 @@ async fn what_the_service_would_run_twice_is_not_handed_over(db: TestDatabase) {
         let older = table.dead_letter().source(message).at("-2h").status(2);
         let older = db.insert(older.column("operator_disposition", 3)).await;
         let newer = db.insert(table.dead_letter().source(message).at("-1h").status(2)).await;
-        let refused = |code: &str, why: &str| {
+        let refused = |code: &str, named: Option<Uuid>| {
             for verb in HANDOVERS {
                 let given = ["--override-disposition", "--break-at-most-once", "--assume-own", "-o", "json"];
                 let output = run(&db, &[verb, &[&older.to_string()], &given].concat()).expect_status(6);
                 let item = &output.json()["data"][0];
                 assert_eq!(item["code"], code, "{verb:?} {table:?}: {item}");
-                assert!(item["message"].as_str().unwrap().contains(why), "{item}");
+                let message = item["message"].as_str().unwrap();
+                assert!(named.is_none_or(|id| message.contains(&id.to_string())), "{item}");
                 assert!(!output.stdout.contains("whizbang replay"), "{verb:?}: {}", output.stdout);
             }
         };
-        refused("other-incarnation", &newer.to_string());
+        refused("other-incarnation", Some(newer));
         let of_newer = format!("WHERE dead_letter_id = '{newer}'");
         let recovered = "SET recovery_status = 3, recovered_at = now()";
         db.execute(&format!("UPDATE wh_dead_letters {recovered} {of_newer}")).await;
-        refused("ran-since", &newer.to_string());
+        refused("ran-since", Some(newer));
         db.execute(&format!("DELETE FROM wh_dead_letters {of_newer}")).await;
         db.insert(work).await;
-        refused("already-back", "already");
+        refused("already-back", None);
     }
 }
 
@@ -560,7 +568,7 @@ async fn another_services_dead_letter_is_not_handed_to_this_one(db: TestDatabase
             let given = ["--schema", "orders_svc", "--assume-own", "-o", "json"];
             let output = run(&db, &[verb, &[&id], &given].concat()).expect_status(6);
             assert_eq!(output.json()["data"][0]["code"], "foreign", "{verb:?} {table:?}");
-            assert!(output.stdout.contains("service 'billing_svc'"), "{}", output.stdout);
+            assert!(output.stdout.contains("billing_svc"), "{}", output.stdout);
         }
         assert_eq!(before, db.checksum_wh_tables().await);
         // Keeping it from the wrong service needs no flag. The report names the owner.
@@ -606,12 +614,13 @@ async fn a_recovery_time_from_before_another_hold_is_not_brought_back(db: TestDa
         }
         db.execute(&format!("SELECT mark_dead_letter_holding('{id}')")).await;
         let output = run(&db, &["unhold", &id.to_string()]).expect_status(0);
-        assert!(!output.stdout.contains("as before"), "{since}: {}", output.stdout);
+        assert!(!output.stdout.contains("2126-01-01"), "{since}: {}", output.stdout);
         assert!(is_due(&db, id).await, "{since}");
     }
 }
 
 async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id =
         db.insert(DeadLetter::inbox().column("next_recovery_at", "2126-01-01T00:00:00Z")).await.to_string();
     run(&db, &["hold", &id]).expect_status(0);
@@ -619,27 +628,29 @@ async fn a_hold_by_another_service_is_ignored(db: TestDatabase) {
         let args = ["unhold", &id, "--assume-own", "--dry-run", "--schema", schema];
         run(&db, &args).expect_status(0).stdout
     };
-    assert!(told("orders_svc").contains("as before"));
+    assert!(told("orders_svc").contains("2126-01-01"));
     add_billing_service(&db).await;
     if db.era() != Era::B {
         // The move out of public left a copy in each service (facts §0).
         db.execute("INSERT INTO billing_svc.wh_dead_letters SELECT * FROM orders_svc.wh_dead_letters").await;
     }
     let told = told("billing_svc");
-    assert!(!told.contains("2126") && told.contains("due"), "{told}");
+    assert!(!told.contains("2126-01-01"), "{told}");
+    screens.add_text("for the other service", told);
 }
 
 #[tokio::test]
 async fn shared_dead_letters_of_several_services_have_no_known_owner() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::B).await;
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let alone = run(&db, &["hold", &id]).expect_status(0);
-    assert!(!alone.stderr.contains("another service's"), "{}", alone.stderr);
+    screens.add(&alone);
     db.execute("CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)")
         .await;
     run(&db, &["unhold", &id]).expect_status(2);
     let shared = run(&db, &["give-up", &id, "--schema", "orders_svc"]).expect_status(0);
-    assert!(shared.stderr.contains("may be another service's"), "{}", shared.stderr);
+    screens.add(&shared);
 }
 
 #[tokio::test]

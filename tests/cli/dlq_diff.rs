@@ -8,6 +8,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(
     two_dead_letters_differ_place_by_place,
@@ -68,6 +69,7 @@ async fn two_dead_letters_differ_place_by_place(db: TestDatabase) {
 }
 
 async fn equal_documents_have_no_differences_however_they_are_written(db: TestDatabase) {
+    let mut screens = Screens::new();
     let long = "1234567890123456789012345678901234567890";
     let bodies =
         [format!("{{\"b\": {long}.0, \"a\": [1e2]}}"), format!("{{\"a\": [100.00], \"b\": {long}}}")];
@@ -81,7 +83,7 @@ async fn equal_documents_have_no_differences_however_they_are_written(db: TestDa
         ids.push(id);
     }
     let output = diff(&db, &ids, &[]).expect_status(0);
-    assert!(output.stderr.contains("are equal"), "{}", output.stderr);
+    screens.add(&output);
     diff(&db, &ids, &["--fail-if-empty"]).expect_status(4);
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope = jsonb_set(envelope, '{{event_data,b}}', '{long}1') WHERE dead_letter_id = '{}'",
@@ -132,29 +134,26 @@ async fn one_dead_letter_is_compared_with_its_event(db: TestDatabase) {
 }
 
 async fn the_id_of_a_message_means_its_newest_dead_letter(db: TestDatabase) {
+    let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let letter = |total: i32| DeadLetter::outbox().source(message).body(json!({"total": total}));
     let first = db.insert(letter(1)).await;
     let second = db.insert(letter(2)).await;
     let output = diff(&db, &[first, message], &["-o", "json"]).expect_status(0);
     assert_eq!(output.json()["summary"]["right"], format!("dead letter {second}"));
-    assert!(output.stderr.contains("has 2 dead letters"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     assert_eq!(output.json()["data"][0]["right"], 2);
 }
 
 async fn a_diff_without_a_counterpart_is_refused(db: TestDatabase) {
+    let mut screens = Screens::new();
     let letter = db.insert(DeadLetter::outbox()).await;
     let unknown = Uuid::now_v7();
-    for (ids, told) in [
-        (&[unknown][..], "is neither a dead letter nor a message that has one"),
-        (&[letter, unknown], "is neither a dead letter nor a message that has one"),
-        (&[letter], "the event store has no event"),
-    ] {
-        let output = diff(&db, ids, &[]).expect_status(6);
-        assert!(output.stderr.contains(told), "{}", output.stderr);
+    for ids in [&[unknown][..], &[letter, unknown], &[letter]] {
+        screens.add(&diff(&db, ids, &[]).expect_status(6));
     }
     let projection = db.insert(DeadLetter::perspective()).await;
     let output = diff(&db, &[projection], &[]).expect_status(6);
-    assert!(output.stderr.contains("keeps no body"), "{}", output.stderr);
+    screens.add(&output);
     Whizbang::new(&db).args(["dlq", "diff", "nonsense"]).run().expect_status(2);
 }

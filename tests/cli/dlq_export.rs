@@ -8,6 +8,7 @@ use uuid::Uuid;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 use crate::{on_eras, on_every_era};
 
@@ -40,6 +41,7 @@ async fn expected(db: &TestDatabase) -> String {
 }
 
 async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.insert(DeadLetter::outbox().error("two\nlines \"quoted\" \u{1b}[2J \u{1f600}").at("infinity")).await;
     let odd =
         db.insert(DeadLetter::inbox().column("retried_on_generations", json!(["1.0", "a,\"b\""]))).await;
@@ -52,7 +54,7 @@ async fn every_column_goes_out_as_the_server_writes_it(db: TestDatabase) {
     let output = export(&db, &[]).expect_status(0);
     assert_eq!(output.stdout, expected(&db).await);
     assert!(output.stdout.contains("1234567890123456789012345678901234567890.10"));
-    assert!(output.stderr.contains("3 dead letters exported"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     for line in output.stdout.lines() {
         serde_json::from_str::<Value>(line).unwrap();
     }
@@ -118,6 +120,7 @@ async fn ids_of_dead_letters_and_of_messages_are_exported_alone(db: TestDatabase
 }
 
 async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
     // More rows than fit on the first page, then rows so large that few fit on a page.
     db.execute(
@@ -134,10 +137,11 @@ async fn an_export_takes_as_many_pages_as_it_needs(db: TestDatabase) {
     let output = export(&db, &[]).expect_status(0);
     let expected = expected(&db).await;
     assert!(output.stdout == expected, "{} bytes, not {}", output.stdout.len(), expected.len());
-    assert!(output.stderr.contains("2508 dead letters exported"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
 }
 
 async fn a_file_is_whole_or_not_there_and_never_replaced_by_accident(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
     let program =
         |args: &[&str]| Whizbang::new(&db).args(["dlq", "export", "--to"]).args(args.iter().copied());
@@ -152,7 +156,7 @@ async fn a_file_is_whole_or_not_there_and_never_replaced_by_accident(db: TestDat
 
     fs::write(&file, "mine").unwrap();
     let refused = program(&[name]).run().expect_status(6);
-    assert!(refused.stderr.contains("is there already"), "{}", refused.stderr);
+    screens.add(&refused);
     assert_eq!(fs::read_to_string(&file).unwrap(), "mine");
     // One that fails midway leaves nothing behind.
     program(&[name, "--force", "--error-matches", "("]).run();
@@ -188,9 +192,10 @@ async fn no_transaction_is_open_while_the_reader_is_slow(db: TestDatabase) {
 }
 
 async fn an_export_needs_one_service_and_a_lossless_format(db: TestDatabase) {
+    let mut screens = Screens::new();
     for format in ["json", "ids"] {
         let refused = export(&db, &["-o", format]).expect_status(2);
-        assert!(refused.stderr.contains("ndjson or csv"), "{}", refused.stderr);
+        screens.add(&refused);
     }
     add_billing_service(&db).await;
     export(&db, &[]).expect_status(2);

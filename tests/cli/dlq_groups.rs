@@ -9,6 +9,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
 on_every_era!(
@@ -38,6 +39,7 @@ fn timeout(order: u32) -> String {
 }
 
 async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDatabase) {
+    let mut screens = Screens::new();
     let mut order = 100;
     for table in WorkTable::ALL {
         let mut failing = || {
@@ -65,7 +67,7 @@ async fn an_error_groups_alike_in_a_work_row_and_in_a_dead_letter(db: TestDataba
     assert_eq!(groups(&db, &["--work", "--table", "broker"]).len(), 0);
     assert_eq!(groups(&db, &["--work", "--table", "inbox"])[0]["work_rows"], 1);
     let refused = run(&db, &["--work", "--status", "held"]).expect_status(2);
-    assert!(refused.stderr.contains("a work row has none"), "{}", refused.stderr);
+    screens.add(&refused);
 }
 
 async fn a_group_has_its_count_its_streams_and_its_times(db: TestDatabase) {
@@ -171,6 +173,7 @@ async fn errors_that_say_nothing_are_a_group_without_a_signature(db: TestDatabas
 }
 
 async fn the_greatest_groups_come_first_and_the_rest_is_counted(db: TestDatabase) {
+    let mut screens = Screens::new();
     for (error, count) in [("A.OneException: x", 1), ("A.TwoException: x", 3), ("A.ThreeException: x", 2)] {
         for _ in 0..count {
             db.insert(DeadLetter::outbox().error(error)).await;
@@ -179,7 +182,7 @@ async fn the_greatest_groups_come_first_and_the_rest_is_counted(db: TestDatabase
     let counts: Vec<_> = groups(&db, &[]).iter().map(|group| group["count"].clone()).collect();
     assert_eq!(counts, [json!(3), json!(2), json!(1)]);
     let first = run(&db, &["--limit", "1"]).expect_status(0);
-    assert!(first.stderr.contains("2 more groups are not shown"), "{}", first.stderr);
+    screens.add_text("stderr", &first.stderr);
     let first = first.json();
     assert_eq!((&first["data"][0]["count"], first["data"].as_array().unwrap().len()), (&json!(3), 1));
     assert_eq!(first["summary"], json!({"groups": 3, "total": 6}));

@@ -11,6 +11,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::screens::Screens;
 
 on_every_era!(
     an_export_round_trips_exactly,
@@ -44,6 +45,7 @@ fn import(db: &TestDatabase, lines: &str, args: &[&str]) -> Output {
 }
 
 async fn csv_round_trips_exactly(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     insert_some(&db).await;
     let before = db.checksum_wh_tables().await;
     let csv = whole(&db, "csv");
@@ -59,14 +61,13 @@ async fn csv_round_trips_exactly(db: TestDatabase) {
     assert_eq!(again.json()["summary"]["skipped"], count);
     // Errors are reported with their line number before anything changes.
     let heading = csv.lines().next().unwrap();
-    for (text, status, why) in [
-        ("dead_letter_id\r\n1\r\n".to_owned(), 7, "has no column"),
-        ("a,b\r\n1,2\r\n".to_owned(), 2, "no column dead_letter_id"),
-        (format!("{heading}\r\na,b\r\n"), 2, "line 2: it has 2 fields"),
-        (format!("{heading}\r\n\"a\r\nb\r\n"), 2, "line 2: a quotation mark is missing"),
+    for (text, status) in [
+        ("dead_letter_id\r\n1\r\n".to_owned(), 7),
+        ("a,b\r\n1,2\r\n".to_owned(), 2),
+        (format!("{heading}\r\na,b\r\n"), 2),
+        (format!("{heading}\r\n\"a\r\nb\r\n"), 2),
     ] {
-        let refused = import(&db, &text, &["--yes"]).expect_status(status);
-        assert!(refused.stderr.contains(why), "{text}: {}", refused.stderr);
+        screens.add(&import(&db, &text, &["--yes"]).expect_status(status));
     }
     assert_eq!(db.checksum_wh_tables().await, before);
 }
@@ -182,27 +183,27 @@ async fn what_would_be_overwritten_is_refused(db: TestDatabase) {
 }
 
 async fn an_invalid_line_stops_the_import_before_any_change(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
     clear(&db).await;
     let extra = with(&line, "colour", &json!("red"));
     let mut short: Value = serde_json::from_str(&line).unwrap();
     short.as_object_mut().unwrap().remove("generation");
-    for (lines, status, told) in [
-        (format!("{line}\n{}", &line[..line.len() / 2]), 2, "line 3: it is no JSON object"),
-        (format!("{line}[1]\n"), 2, "line 2: it is no JSON object"),
-        (format!("{line}{line}"), 2, "is in line 1 already"),
-        (with(&line, "dead_letter_id", &json!("x")), 2, "line 1, column dead_letter_id: \"x\" is not an id"),
-        (with(&line, "envelope", &Value::Null), 2, "line 1, column envelope: it is null"),
-        (format!("{line}{extra}"), 7, "line 2: the table has no column colour"),
-        (format!("{short}\n"), 7, "line 1: it has no column generation"),
+    for (lines, status) in [
+        (format!("{line}\n{}", &line[..70]), 2),
+        (format!("{line}[1]\n"), 2),
+        (format!("{line}{line}"), 2),
+        (with(&line, "dead_letter_id", &json!("x")), 2),
+        (with(&line, "envelope", &Value::Null), 2),
+        (format!("{line}{extra}"), 7),
+        (format!("{short}\n"), 7),
     ] {
-        let output = import(&db, &lines, &["--yes"]).expect_status(status);
-        assert!(output.stderr.contains(told), "{told}: {}", output.stderr);
+        screens.add(&import(&db, &lines, &["--yes"]).expect_status(status));
     }
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
     let refused = import(&db, &line, &[]).expect_status(5);
-    assert!(refused.stderr.contains("import needs approval"), "{}", refused.stderr);
+    screens.add_text("without --yes", &refused.stderr);
     Whizbang::new(&db)
         .args(["dlq", "import", "/no/such/file", "--reason", "r", "--yes"])
         .run()
@@ -295,8 +296,8 @@ async fn an_import_that_was_killed_is_resumed_from_its_file(db: TestDatabase) {
     let refused = resume.run().expect_status(2);
     assert!(refused.stderr.contains("whizbang dlq import"), "{}", refused.stderr);
     std::fs::rename(&moved, &file).unwrap();
-    let rest = resume.run().expect_status(0);
-    assert!(rest.stderr.contains("60 matched, 60 imported"), "{}", rest.stderr);
+    let summary = resume.args(["-o", "json"]).run().expect_status(0).json()["summary"].clone();
+    assert_eq!((&summary["matched"], &summary["done"]), (&json!(60), &json!(60)));
     assert_eq!(export(&db), lines);
 }
 
@@ -360,33 +361,27 @@ async fn an_export_is_read_in_every_form_that_programs_save_it_in() {
 
 #[tokio::test]
 async fn ambiguous_or_invalid_input_is_refused_with_its_position() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     db.insert(DeadLetter::outbox()).await;
     let line = export(&db);
     clear(&db).await;
-    for (text, told) in [
-        (
-            with(&line, "dead_lettered_at", &json!("03.04.2026 10:00")).into_bytes(),
-            "line 1, column dead_lettered_at: '03.04.2026 10:00'",
-        ),
-        ([line.as_bytes(), b"{\"a\": \"M\xfcller\"}\n"].concat(), "line 2: the byte 0xFC is not UTF-8"),
-        (format!("[{line}]").into_bytes(), "jq -c '.[]'"),
-        (b"PK\x03\x04 and so on".to_vec(), "a workbook"),
+    for text in [
+        with(&line, "dead_lettered_at", &json!("03.04.2026 10:00")).into_bytes(),
+        [line.as_bytes(), b"{\"a\": \"M\xfcller\"}\n"].concat(),
+        format!("[{line}]").into_bytes(),
+        b"PK\x03\x04 and so on".to_vec(),
     ] {
         let refused = Whizbang::new(&db)
             .args(["dlq", "import", "-", "--reason", "r", "--yes"])
             .stdin(text)
             .run()
             .expect_status(2);
-        assert!(
-            refused.stderr.contains(told) && refused.stderr.contains("standard input"),
-            "{}",
-            refused.stderr
-        );
+        screens.add(&refused);
     }
     for empty in ["", "\n\n", whole(&db, "csv").as_str()] {
         let output = import(&db, empty, &["--yes"]).expect_status(0);
-        assert!(output.stderr.contains("warning: standard input holds no dead letter"), "{}", output.stderr);
+        screens.add_text("empty input", &output.stderr);
     }
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
 }

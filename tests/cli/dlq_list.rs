@@ -8,6 +8,7 @@ use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
+use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 use crate::{on_eras, on_every_era};
 
@@ -56,6 +57,7 @@ async fn both_first_page_statements_agree(db: TestDatabase) {
 }
 
 async fn every_filter_narrows_the_list(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let wanted = db
         .insert(
@@ -114,14 +116,14 @@ async fn every_filter_narrows_the_list(db: TestDatabase) {
         .args(["dlq", "list", "--since", "2026-01-01 22:00"])
         .run()
         .expect_status(0);
-    assert!(local.stderr.contains("is local time: 2026-01-01T22:00:00+05:30"), "{}", local.stderr);
+    assert!(local.stderr.contains("2026-01-01T22:00:00+05:30"), "{}", local.stderr);
     // A percent sign is one character, not any text; all conditions hold together.
     assert!(ids(&db, &["--error-contains", "100%pool"]).is_empty());
     assert!(ids(&db, &["--where", "tenant=acme", "--where", "customer.name=Bob"]).is_empty());
     // A wrong path prefix looks like an empty result, so it gets a hint.
     assert!(ids(&db, &["--where", "body.tenant=acme"]).is_empty());
     let empty = dlq_list(&db, &["--where", "name=Ann"]).expect_status(0);
-    assert!(empty.stderr.contains("the path of --where begins"), "{}", empty.stderr);
+    screens.add(&empty);
     dlq_list(&db, &["--status", "held", "--table", "inbox", "--fail-if-empty"]).expect_status(4);
     let unknown = dlq_list(&db, &["--status", "lost"]).expect_status(2);
     assert!(unknown.stderr.contains("pending, recovering, held, recovered"), "{}", unknown.stderr);
@@ -140,11 +142,12 @@ async fn a_page_ends_with_a_cursor_that_leads_to_the_next(db: TestDatabase) {
     let last = dlq_list(&db, &["--limit", "3", "--after", &cursor, "-o", "json"]).json();
     assert_eq!(last["page"]["next"], Value::Null);
     let note = dlq_list(&db, &["--limit", "2"]).expect_status(0).stderr;
-    assert!(note.contains("more follow: --after '"), "{note}");
+    assert!(note.contains("--after '"), "{note}");
     dlq_list(&db, &["--after", "nonsense"]).expect_status(2);
 }
 
 async fn oldest_first_reverses_the_list(db: TestDatabase) {
+    let mut screens = Screens::new();
     add_billing_service(&db).await;
     let mut all = Vec::new();
     for _ in 0..4 {
@@ -174,7 +177,7 @@ async fn oldest_first_reverses_the_list(db: TestDatabase) {
         let args = ["--all-schemas", "--limit", "1", "-o", "json", "--sort", order];
         let cursor = dlq_list(&db, &args).json()["page"]["next"].as_str().unwrap().to_owned();
         let refused = dlq_list(&db, &["--all-schemas", "--sort", other, "--after", &cursor]).expect_status(2);
-        assert!(refused.stderr.contains("another order"), "{}", refused.stderr);
+        screens.add_text(&format!("a cursor of {order} for {other}"), &refused.stderr);
     }
     let unknown = dlq_list(&db, &["--sort", "size"]).expect_status(2);
     assert!(unknown.stderr.contains("newest, oldest"), "{}", unknown.stderr);
@@ -198,31 +201,24 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
 }
 
 async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
-    let deploy = if db.era() >= Era::D {
-        ("held-until-campaign", "held until campaign")
-    } else {
-        ("held-until-deploy", "held until deploy")
-    };
-    let began =
-        if db.era() >= Era::E { ("in-queue", "in its queue") } else { ("interrupted", "interrupted") };
+    let mut screens = Screens::new();
+    let deploy = if db.era() >= Era::D { "held-until-campaign" } else { "held-until-deploy" };
+    let began = if db.era() >= Era::E { "in-queue" } else { "interrupted" };
     let letter = DeadLetter::outbox;
     let now = crate::support::row::time("0s");
-    for (row, word, shown) in [
-        (letter(), "service", "service now"),
-        (letter().column("next_recovery_at", crate::support::row::time("-5m")), "service", "service now"),
-        (
-            letter().column("next_recovery_at", crate::support::row::time("3h 30m")),
-            "service",
-            "service in 3h",
-        ),
-        (letter().status(2).column("operator_disposition", 2), "held", "held"),
-        (letter().status(2), deploy.0, deploy.1),
-        (letter().status(1), began.0, began.1),
-        (letter().status(4), "given-up", "given up"),
-        (letter().column("operator_disposition", 3), "given-up", "given up"),
-        (letter().status(3).column("recovered_at", now.clone()), "done", "done"),
-        (letter().status(9), "unknown", "unknown"),
-        (letter().column("source_table", "wh_archive"), "unknown", "unknown"),
+    let mut tables = String::new();
+    for (row, word) in [
+        (letter(), "service"),
+        (letter().column("next_recovery_at", crate::support::row::time("-5m")), "service"),
+        (letter().column("next_recovery_at", crate::support::row::time("3h 30m")), "service"),
+        (letter().status(2).column("operator_disposition", 2), "held"),
+        (letter().status(2), deploy),
+        (letter().status(1), began),
+        (letter().status(4), "given-up"),
+        (letter().column("operator_disposition", 3), "given-up"),
+        (letter().status(3).column("recovered_at", now.clone()), "done"),
+        (letter().status(9), "unknown"),
+        (letter().column("source_table", "wh_archive"), "unknown"),
     ] {
         let id = db.insert(row).await;
         let json = dlq_list(&db, &["--limit", "1", "-o", "json"]).expect_status(0).json();
@@ -231,8 +227,10 @@ async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
             (&json!(id), &json!(word))
         );
         let table = dlq_list(&db, &["--limit", "1", "--columns", "next"]).expect_status(0).stdout;
-        assert!(table.lines().nth(1).unwrap().starts_with(shown), "{shown}: {table}");
+        screens.add_text(word, table.lines().nth(1).unwrap());
+        tables.push_str(&table);
     }
+    assert!(tables.contains("3h"), "{tables}");
 }
 
 async fn list_and_show_survive_odd_rows(db: TestDatabase) {
@@ -303,6 +301,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let good = db.insert(DeadLetter::outbox()).await;
     let odd = db.insert(DeadLetter::inbox()).await;
     db.execute(&format!(
@@ -314,7 +313,8 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     let data = list.json()["data"].clone();
     assert_eq!((&data[0]["dead_letter_id"], &data[1]["dead_letter_id"]), (&json!(odd), &json!(good)));
     assert_eq!(data[0]["attempts"], Value::Null, "nothing is claimed of a row that could not be read");
-    assert!(list.stderr.contains(&format!("warning: row {odd} could not be read")), "{}", list.stderr);
+    assert!(list.stderr.contains(&odd.to_string()), "{}", list.stderr);
+    screens.add_text("dlq list", &list.stderr);
     assert!(data[0]["error"].as_str().unwrap().contains("failure_reason"), "{data}");
     for args in [["dlq", "show"], ["dlq", "due"]] {
         let mut show = Whizbang::new(&db).args(args);
@@ -322,7 +322,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
             show = show.args([odd.to_string()]);
         }
         let show = show.run().expect_status(0);
-        assert!(show.stderr.contains("could not be read"), "{}", show.stderr);
+        screens.add_text(&args.join(" "), &show.stderr);
         assert!(show.stdout.contains(&odd.to_string()));
     }
 }

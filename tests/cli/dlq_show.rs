@@ -9,6 +9,7 @@ use crate::support::data::{DeadLetter, GENERATION};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::time;
+use crate::support::screens::Screens;
 use crate::support::services::{BILLING, add_billing_service};
 
 on_every_era!(
@@ -76,34 +77,25 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
 }
 
 async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let letter = |reason| DeadLetter::outbox().reason(reason).column("recovery_attempts", 1);
-    let sweep = if db.era() >= Era::D {
-        "held until an operator or a canary campaign acts"
-    } else {
-        "held until the next deploy, which makes it due again"
-    };
-    let began = if db.era() >= Era::E {
-        "its message was put back into its queue"
-    } else {
-        "its recovery began and did not end"
-    };
-    for (row, outlook) in [
-        (
-            letter(2),
-            "puts it back by itself: try 2 of 3 for transport-exception, at least 1h after the one before",
-        ),
-        (letter(5), "holds it for review: its one try for max-attempts-exceeded is used up"),
-        (letter(4), "holds it for review: it never puts back what died of validation-error"),
-        (letter(2).status(2), sweep),
-        (letter(2).status(1), began),
-        (letter(2).status(4), "it was given up"),
-        (letter(2).status(9), "not known"),
+    let mut outlooks = Vec::new();
+    for (case, row) in [
+        ("tries are left", letter(2)),
+        ("no try is left", letter(5)),
+        ("never tried", letter(4)),
+        ("held", letter(2).status(2)),
+        ("recovering", letter(2).status(1)),
+        ("given up", letter(2).status(4)),
+        ("unknown status", letter(2).status(9)),
     ] {
         let id = db.insert(row).await.to_string();
         let show = run(&db, &["dlq", "show", &id, "-o", "json"]).expect_status(0);
-        let text = data(&show)[0]["outlook"].as_str().unwrap().to_owned();
-        assert!(text.contains(outlook), "{text}");
+        let outlook = data(&show)[0]["outlook"].as_str().unwrap().to_owned();
+        screens.add_text(case, &outlook);
+        outlooks.push(outlook);
     }
+    assert!(outlooks[0].contains("1h"), "the wait between tries: {}", outlooks[0]);
 }
 
 async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase) {
@@ -136,15 +128,17 @@ async fn bodies_are_shown_redacted_or_verbatim_on_request_only(db: TestDatabase)
 }
 
 async fn show_says_which_ids_are_unknown_and_does_the_rest(db: TestDatabase) {
+    let mut screens = Screens::new();
     let (known, unknown) = (db.insert(DeadLetter::inbox()).await.to_string(), Uuid::now_v7().to_string());
     let show = run(&db, &["dlq", "show", &unknown, "x\u{1b}y", &known, "-o", "ids"]).expect_status(3);
     assert_eq!(show.stdout, format!("{known}\n"));
-    assert!(show.stderr.contains(&format!("no dead letter has or is about {unknown}")), "{}", show.stderr);
-    assert!(show.stderr.contains("'x\\u{1b}y' is not an id"), "{}", show.stderr);
+    screens.add_text("stderr", &show.stderr);
+    assert!(show.stderr.contains(&unknown) && show.stderr.contains("x\\u{1b}y"), "{}", show.stderr);
     run(&db, &["dlq", "show", "nonsense"]).expect_status(2);
 }
 
 async fn copies_in_other_schemas_are_named(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::outbox()).await.to_string();
     let show =
         || data(&run(&db, &["dlq", "show", &id, "-o", "json", "--schema", "orders_svc"]).expect_status(0));
@@ -172,10 +166,11 @@ async fn copies_in_other_schemas_are_named(db: TestDatabase) {
         .args(["dlq", "show", &id, "--schema", "orders_svc"])
         .run()
         .expect_status(0);
-    assert!(closed.stderr.contains(&format!("schema '{copy}' may not be read")), "{}", closed.stderr);
+    screens.add_text("stderr", &closed.stderr);
 }
 
 async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let letter = DeadLetter::outbox;
     let later = db.insert(letter().column("next_recovery_at", time("2h")).reason(2)).await;
     let once = db.insert(letter().at("-2h").reason(5)).await;
@@ -211,9 +206,8 @@ async fn due_lists_what_the_service_recovers_by_itself(db: TestDatabase) {
         db.scalar("SELECT count(*) FROM fetch_dead_letters_due(now() + interval '1 day', 100)").await;
     assert_eq!(fetched, 4);
     let table = run(&db, &["dlq", "due"]).expect_status(0);
-    let most = if db.era() >= Era::D { "50 at first" } else { "200 at the most" };
-    assert!(table.stderr.contains("every 10m") && table.stderr.contains(most), "{}", table.stderr);
-    assert_eq!(table.stderr.contains("except in the inbox"), db.era() >= Era::E, "{}", table.stderr);
+    screens.add_text("stderr", &table.stderr);
+    assert!(table.stderr.contains("10m"), "{}", table.stderr);
     assert!(table.stdout.contains("in 2h") || table.stdout.contains("in 1h 59m"), "{}", table.stdout);
 }
 
@@ -241,6 +235,7 @@ async fn due_pages_by_time(db: TestDatabase) {
 }
 
 async fn due_at_once_comes_before_due_never(db: TestDatabase) {
+    let mut screens = Screens::new();
     let never = db.insert(DeadLetter::inbox().column("next_recovery_at", "infinity")).await;
     let at_once = db.insert(DeadLetter::inbox().column("dead_lettered_at", "infinity")).await;
     let listed = run(&db, &["dlq", "due", "-o", "ids"]).expect_status(0).stdout;
@@ -248,11 +243,11 @@ async fn due_at_once_comes_before_due_never(db: TestDatabase) {
     // An infinite due time means never. An infinite time of a past event is not reworded.
     let columns = ["--columns", "due_at,dead_lettered_at"];
     let table = run(&db, &[&["dlq", "due"], &columns[..]].concat()).expect_status(0).stdout;
-    let cells: Vec<Vec<&str>> = table.lines().map(|line| line.split_whitespace().collect()).collect();
-    assert_eq!((&cells[1], cells[2][0]), (&vec!["now", "infinity"], "never"), "{table}");
+    screens.add_text("table", table);
 }
 
 async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
+    let mut screens = Screens::new();
     let error = "System.TimeoutException: timed out";
     let wanted = DeadLetter::outbox().reason(8).error(error).destination("billing").at("-3h");
     let wanted = db.insert(wanted.body(json!({"order": 4711})).message_type("Shop.Bill, Shop")).await;
@@ -279,15 +274,16 @@ async fn due_takes_the_filters_of_the_list(db: TestDatabase) {
     let began = if db.era() >= Era::E { vec![] } else { vec![other.to_string()] };
     assert_eq!(due(&["--status", "recovering"]), began);
     let never = run(&db, &["dlq", "due", "--status", "held"]).expect_status(2);
-    assert!(never.stderr.contains("never puts back by itself what is held"), "{}", never.stderr);
+    screens.add(&never);
 }
 
 async fn due_does_not_promise_to_recover_into_an_unknown_table(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::outbox().column("source_table", "wh_archive")).await;
     let due = data(&run(&db, &["dlq", "due", "-o", "json"]).expect_status(0));
     assert_eq!((&due[0]["what"], &due[0]["attempt"]), (&json!("unknown"), &Value::Null));
     let outlook = due[0]["outlook"].as_str().unwrap();
-    assert!(outlook.contains("'wh_archive'") && outlook.contains("cannot recover it"), "{outlook}");
+    screens.add_text("outlook", outlook);
     // The service itself does not, and before era E it leaves it recovering.
     let recovered: bool = db.scalar(&format!("SELECT recover_dead_letter('{id}')")).await;
     let status: i32 = db
@@ -360,13 +356,13 @@ async fn histograms_count_what_the_list_shows(db: TestDatabase) {
 }
 
 async fn lists_and_histograms_report_an_unmatched_where_alike(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     for words in
         [["dlq", "list"], ["dlq", "due"], ["dlq", "histogram"], ["poison", "list"], ["poison", "histogram"]]
     {
-        let found = |filter: &[&str]| run(&db, &[&words, filter].concat()).expect_status(0).stderr;
-        let told = found(&["--where", "t=nobody"]);
-        assert!(told.contains("nothing here has these texts"), "{words:?}: {told}");
-        assert!(!found(&[]).contains("these texts"), "{words:?}");
+        for filter in [&["--where", "t=nobody"][..], &[]] {
+            screens.add(&run(&db, &[&words, filter].concat()).expect_status(0));
+        }
     }
 }
 

@@ -10,6 +10,7 @@ use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::pooler::Pooler;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 on_every_era!(
     a_healthy_service_has_no_problem,
@@ -94,12 +95,11 @@ async fn a_stale_overload_is_found_with_the_statement_that_drops_it(db: TestData
 }
 
 async fn a_service_without_a_live_instance_is_warned_of(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.insert(Row::gone_instance()).await;
     let found = finding(&doctor(&db, &db.url()), "instances");
-    assert_eq!(
-        (found["status"].as_str(), found["finding"].as_str()),
-        (Some("warning"), Some("0 live, 1 gone: no instance runs the messages that wait"))
-    );
+    assert_eq!(found["status"], "warning");
+    screens.add_text("finding", &found["finding"]);
 }
 
 async fn a_missing_privilege_stops_no_other_check(db: TestDatabase) {
@@ -147,6 +147,7 @@ async fn missing_indexes_come_with_a_statement_that_works(db: TestDatabase) {
 
 #[tokio::test]
 async fn dead_letters_in_public_and_in_the_service_are_counted() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     db.execute(&format!("CREATE TABLE public.wh_dead_letters (LIKE {SCHEMA}.wh_dead_letters)")).await;
     let id = db.insert(DeadLetter::outbox()).await;
@@ -158,14 +159,12 @@ async fn dead_letters_in_public_and_in_the_service_are_counted() {
     .await;
     let found = finding(&doctor(&db, &db.url()), "twin-dead-letters");
     assert_eq!(found["status"], "warning");
-    assert!(
-        found["finding"].as_str().unwrap().starts_with("1 dead letters are in public as well, 1 of"),
-        "{found}"
-    );
+    screens.add_text("finding", &found["finding"]);
 }
 
 #[tokio::test]
 async fn inbox_rows_without_state_row_are_a_problem() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::D).await;
     db.insert(Row::inbox()).await;
     assert_eq!(status(&doctor(&db, &db.url()), "inbox-state"), "ok");
@@ -173,25 +172,18 @@ async fn inbox_rows_without_state_row_are_a_problem() {
     let found = finding(&doctor(&db, &db.url()), "inbox-state");
     assert_eq!(found["status"], "problem");
     let text = found["finding"].as_str().unwrap();
-    assert!(
-        text.starts_with("1 inbox message has no row in wh_inbox_state") && text.contains(&id.to_string()),
-        "{text}"
-    );
+    assert!(text.contains(&id.to_string()), "{text}");
+    screens.add_text("one row", text);
     for _ in 0..5 {
         db.insert(Row::inbox().without_state()).await;
     }
     let found = finding(&doctor(&db, &db.url()), "inbox-state");
-    let text = found["finding"].as_str().unwrap();
-    assert!(
-        text.starts_with("6 inbox messages have no row in wh_inbox_state") && text.contains("the earliest"),
-        "{text}"
-    );
+    screens.add_text("six rows", &found["finding"]);
     // No list leads to such a row, so the command that mends it is printed whole.
     let command = found["remedies"].as_array().unwrap().last().unwrap().as_str().unwrap().to_owned();
     let words = command.strip_prefix("whizbang ").unwrap().replace("'..'", "test");
     Whizbang::new(&db).args(words.split(' ')).args(["--yes"]).run().expect_status(0);
-    let text = finding(&doctor(&db, &db.url()), "inbox-state")["finding"].as_str().unwrap().to_owned();
-    assert!(text.starts_with("1 inbox message has"), "{text}");
+    screens.add_text("after the remedy", &finding(&doctor(&db, &db.url()), "inbox-state")["finding"]);
 }
 
 #[tokio::test]
@@ -254,10 +246,7 @@ async fn a_table_shows_each_remedy_below_its_finding() {
 
 #[tokio::test]
 async fn verbs_that_the_schema_lacks_are_not_called_allowed() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::A).await;
-    let found = finding(&doctor(&db, &db.url()), "privileges")["finding"].as_str().unwrap().to_owned();
-    assert_eq!(
-        found,
-        "allowed: acknowledge, approve, audit, compensate, complete, finding resolve, invariant check, park, prune, read, reconcile, release, retry, undo, unpark"
-    );
+    screens.add_text("finding", &finding(&doctor(&db, &db.url()), "privileges")["finding"]);
 }

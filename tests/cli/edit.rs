@@ -11,6 +11,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(
     an_edit_equals_a_replay_except_for_id_and_body,
@@ -41,7 +42,7 @@ fn send(db: &TestDatabase, id: Uuid, body: &str, flags: &[&str]) -> Output {
 fn new_message(output: &Output) -> Uuid {
     let item = &output.json()["data"][0];
     assert_eq!(item["result"], "done", "{item}");
-    item["message"].as_str().unwrap().split([' ', ':']).nth(1).unwrap().parse().unwrap()
+    item["after"]["message_id"].as_str().unwrap().parse().unwrap()
 }
 
 async fn row(db: &TestDatabase, table: &str, message: Uuid) -> Value {
@@ -123,6 +124,7 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
 }
 
 async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::outbox()).await;
     let before = letter(&db, id).await;
     let output = send(&db, id, r#"{"sku": "B-2"}"#, &[OUT_OF_ORDER]).expect_status(0);
@@ -131,10 +133,10 @@ async fn the_old_dead_letter_is_given_up_and_names_the_new_message(db: TestDatab
     let changed = ["operator_actor", "operator_disposition", "operator_notes", "recovery_status"];
     assert_eq!(differing(&before, &after), changed);
     assert_eq!((&after["recovery_status"], &after["operator_disposition"]), (&json!(4), &json!(3)));
-    let warnings = output.json()["data"][0]["warnings"].to_string();
-    assert!(warnings.contains("another message") && !warnings.contains("drops an id"), "{warnings}");
+    screens.add_text("warnings", format!("{:#}", output.json()["data"][0]["warnings"]));
     let notes = after["operator_notes"].as_str().unwrap();
-    assert!(notes.ends_with(&format!("edit: superseded by message {new}: a wrong sku")), "{notes}");
+    assert!(notes.contains(&new.to_string()), "{notes}");
+    screens.add_text("notes", notes);
     assert_eq!(
         db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await,
         1,
@@ -171,38 +173,38 @@ async fn numbers_keep_every_digit(db: TestDatabase) {
     .await;
     let edited = body.replace("1200", "12000");
     let output = send(&db, id, &edited, &[OUT_OF_ORDER, "--allow-lossy"]).expect_status(0);
-    assert!(
-        output.stderr.contains("n: 12345678901234567890.1200 -> 12345678901234567890.12000"),
-        "{}",
-        output.stderr
-    );
+    let mut lines = output.stderr.lines();
+    let both = |line: &str| line.matches("12345678901234567890.1200").count() == 2 && line.contains(".12000");
+    assert!(lines.any(both), "{}", output.stderr);
     let same: bool =
         db.scalar(&format!("SELECT event_data::text = '{edited}'::jsonb::text FROM wh_outbox")).await;
     assert!(same);
 }
 
 async fn an_unchanged_body_changes_nothing(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
     let body: String = db.scalar("SELECT (envelope -> 'event_data')::text FROM wh_dead_letters").await;
     let before = db.checksum_wh_tables().await;
     let output = send(&db, id, &body, &[OUT_OF_ORDER]).expect_status(0);
-    assert!(output.stderr.contains("the body is unchanged"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
 }
 
 async fn an_invalid_body_is_refused(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await;
     for body in ["", "{\"sku\": }", "{} {}", r#"{"sku": "\u0000"}"#] {
         let output = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(2);
-        assert!(output.stderr.contains("the body is no JSON"), "{}", output.stderr);
+        screens.add_text(&format!("body '{body}'"), &output.stderr);
     }
     edit(&db, id, &["--body", "/nowhere/body.json", "--yes"]).run().expect_status(2);
     let output = edit(&db, id, &["--yes"]).run().expect_status(2);
     assert!(output.stderr.contains("--body FILE"), "{}", output.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
     let output = send(&db, id, r#"{"p": {"sku": "B-2"}}"#, &[OUT_OF_ORDER]).expect_status(2);
-    assert!(output.stderr.contains("the new body has no `id`"), "{}", output.stderr);
+    screens.add_text("an envelope without its id", &output.stderr);
     // Any JSON is accepted: as the payload, or as the whole body if the old one is not an envelope.
     let null = send(&db, id, "null", &[OUT_OF_ORDER]).expect_status(0);
     let body = row(&db, "wh_outbox", new_message(&null)).await["event_data"].clone();
@@ -273,10 +275,11 @@ async fn a_body_that_changed_meanwhile_is_left_alone(db: TestDatabase) {
 }
 
 async fn a_dry_run_sends_nothing(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::alone()).await;
     let before = db.checksum_wh_tables().await;
     let output = edit(&db, id, &["--body", "-", "--dry-run"]).stdin("{}").run().expect_status(0);
-    assert!(output.stdout.contains("a new id"), "{}", output.stdout);
+    screens.add_text("message", &output.json()["data"][0]["message"]);
     assert_eq!(before, db.checksum_wh_tables().await);
     if db.era() == Era::B || db.era() >= Era::E {
         return;
@@ -352,6 +355,6 @@ async fn sensitive_values_are_not_printed(db: TestDatabase) {
     let id = db.insert(DeadLetter::outbox()).await;
     let body = r#"{"card": {"number": "4111"}, "note": {"password": "hunter2", "x": 1}}"#;
     let told = send(&db, id, body, &[OUT_OF_ORDER]).expect_status(0).stderr;
-    assert!(told.contains("note: nothing -> ") && told.contains("[redacted]"), "{told}");
+    assert!(told.contains("note") && told.contains("[redacted]"), "{told}");
     assert!(!told.contains("4111") && !told.contains("hunter2"), "{told}");
 }

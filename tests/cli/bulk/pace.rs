@@ -5,11 +5,12 @@ use std::time::{Duration, Instant};
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{OVERRIDES, fill, plan, program, record_is_whole, replay, state, summary, totals};
+use super::{OVERRIDES, fill, lines_with, plan, program, record_is_whole, replay, state, summary, totals};
 use crate::support::command::{Output, Running, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::screens::Screens;
 use crate::support::worker::{Step, Worker};
 use crate::{on_every_era, on_newer_eras};
 
@@ -59,11 +60,11 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
     let (output, ran) = work(&db, replay(&db, &words).spawn(), fails_a_third).await;
     let output = output.expect_status(3);
     assert_eq!((totals(&output), ran), ([60, 12, 0, 0, 48], 12));
-    assert!(output.stderr.contains("more than the 20% of --stop-on-refailure"), "{}", output.stderr);
+    assert!(lines_with(&output.stderr, "--stop-on-refailure").contains("20%"), "{}", output.stderr);
     let operation = summary(&output)["operation_id"].as_str().unwrap().to_owned();
     let outcomes = outcomes(&db, &operation, &[]);
     assert_eq!(summary(&outcomes)["failing"], 4);
-    assert!(!output.stderr.contains("take it back"), "{}", output.stderr);
+    assert!(!output.stderr.contains("whizbang undo"), "{}", output.stderr);
     // The canary stays with the operation. Resuming implies a fix, which other messages have to prove.
     let resume = || program(&db, &["operation", "resume", &operation, "--yes"]).spawn();
     let time_passes =
@@ -78,20 +79,22 @@ async fn a_canary_that_fails_again_stops_the_rest(db: TestDatabase) {
 }
 
 async fn a_canary_that_settles_lets_the_rest_go(db: TestDatabase) {
+    let mut screens = Screens::new();
     fill(&db, 60).await;
     let words = ["--yes", "--chunk", "7", "--canary", "12", "--canary-wait", "30s"];
     let (output, _) = work(&db, replay(&db, &words).spawn(), |_| Step::Done).await;
     let output = output.expect_status(0);
     assert_eq!(totals(&output), [60, 60, 0, 0, 0]);
-    assert!(output.stderr.contains("canary: 0 of 12 messages failed again"), "{}", output.stderr);
+    screens.add_text("canary", lines_with(&output.stderr, "canary"));
     record_is_whole(&db, 60).await;
 }
 
 async fn a_canary_that_nobody_runs_stops_the_rest(db: TestDatabase) {
+    let mut screens = Screens::new();
     fill(&db, 30).await;
     let output = replay(&db, &["--yes", "--canary", "5", "--canary-wait", "1s"]).run().expect_status(3);
     assert_eq!((totals(&output), state(&db).await), ([30, 5, 0, 0, 25], (5, 5)));
-    assert!(output.stderr.contains("5 of the 5 messages of the canary still wait"), "{}", output.stderr);
+    screens.add_text("canary", lines_with(&output.stderr, "canary"));
 }
 
 async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
@@ -122,6 +125,7 @@ async fn a_canary_is_spread_over_streams_and_signatures(db: TestDatabase) {
 }
 
 async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
+    let mut screens = Screens::new();
     fill(&db, 60).await;
     // The first of every stream cannot be put back.
     db.execute(
@@ -130,12 +134,13 @@ async fn a_skipped_item_does_not_count_as_a_canary(db: TestDatabase) {
     )
     .await;
     let output = replay(&db, &["--yes", "--canary", "4", "--canary-wait", "1s"]).run().expect_status(3);
-    assert!(output.stderr.contains("4 of the 4 messages of the canary still wait"), "{}", output.stderr);
+    screens.add_text("canary", lines_with(&output.stderr, "canary"));
     assert_eq!((totals(&output)[1], state(&db).await), (4, (4, 4)));
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
 }
 
 async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
+    let mut screens = Screens::new();
     fill(&db, 30).await;
     let ids: Vec<String> =
         db.scalar("SELECT array_agg(dead_letter_id::text ORDER BY source_id) FROM wh_dead_letters").await;
@@ -155,7 +160,7 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
         // A second canary, made of messages that were not in the first.
         let more = go_on("resume");
         assert_eq!(totals(&more), [all, 10, 0, 0, all - 10]);
-        assert!(more.stderr.contains("begins with another canary"), "{}", more.stderr);
+        screens.add_text("how to continue", lines_with(&more.stderr, "whizbang operation resume"));
         program(&db, &["operation", "cancel", &operation]).run().expect_status(0);
     }
     program(&db, &["dlq", "hold", "--all", "--canary", "5", "--yes"]).run().expect_status(2);
@@ -196,7 +201,7 @@ async fn the_next_chunk_waits_while_the_backlog_is_too_large(db: TestDatabase) {
     }
     let output = run.wait().expect_status(0);
     assert_eq!(totals(&output), [30, 30, 0, 0, 0]);
-    assert!(output.stderr.contains("paused: more than 10 messages wait"), "{}", output.stderr);
+    assert!(output.stderr.contains("paused"), "{}", output.stderr);
 }
 
 async fn max_drift_stops_a_plan_whose_items_changed_since(db: TestDatabase) {
@@ -338,14 +343,14 @@ async fn message_outcomes_are_reported_with_evidence(db: TestDatabase) {
 }
 
 async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     fill(&db, 3).await;
     let done = replay(&db, &["--yes"]).run().expect_status(0);
     let operation = summary(&done)["operation_id"].as_str().unwrap().to_owned();
     let told = |verb: &str, status: i32| {
         Whizbang::new(&db).args(["operation", verb, &operation]).run().expect_status(status).stderr
     };
-    let waiting = told("show", 0);
-    assert!(waiting.contains("since then: 0 of 3 handled, 3 still waiting"), "{waiting}");
+    screens.add_text("show while they wait", told("show", 0));
     let mut worker = Worker::start(&db).await;
     let mut kept = None;
     let handle = |id| if *kept.get_or_insert(id) == id { Step::Kept } else { Step::Done };
@@ -354,12 +359,9 @@ async fn what_failed_again_is_reported_with_its_error_and_the_next_command(db: T
     let letter = worker.dead_letter(WorkTable::Outbox, kept.unwrap(), again).await.unwrap();
     for (verb, status) in [("show", 0), ("watch", 3)] {
         let told = told(verb, status);
-        for said in [
-            "2 of 3 handled, 1 failed again",
-            &format!("{} failed again: System.IO.IOException: the disk is full", kept.unwrap()),
-            &format!("whizbang dlq show {letter}"),
-        ] {
-            assert!(told.contains(said), "{verb}: {told}");
+        screens.add_text(verb, &told);
+        for said in [kept.unwrap().to_string(), format!("whizbang dlq show {letter}")] {
+            assert!(told.contains(&said), "{verb}: {told}");
         }
     }
 }

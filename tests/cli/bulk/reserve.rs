@@ -14,9 +14,10 @@ on_every_era!(
     a_skipped_item_loses_its_reservation,
 );
 
-fn planned(db: &TestDatabase) -> String {
+async fn planned(db: &TestDatabase) -> String {
     let planned = replay(db, &["--plan-only", "--reserve"]).run().expect_status(0);
-    assert!(planned.stderr.contains("are held for the operation"), "{}", planned.stderr);
+    let not_held = "SELECT count(*) FROM wh_dead_letters WHERE recovery_status <> 2";
+    assert_eq!(db.scalar::<i64>(not_held).await, 0);
     summary(&planned)["operation_id"].as_str().unwrap().to_owned()
 }
 
@@ -27,7 +28,7 @@ async fn letters(db: &TestDatabase) -> String {
 
 async fn neither_the_service_nor_a_deploy_takes_what_is_reserved(db: TestDatabase) {
     fill(&db, 40).await;
-    let operation = planned(&db);
+    let operation = planned(&db).await;
     let mut worker = Worker::start(&db).await;
     db.execute("SELECT reset_dead_letters_for_generation('the-next-build')").await;
     assert!(worker.recover_due(100).await.is_empty());
@@ -49,7 +50,7 @@ async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
     )
     .await;
     let before = letters(&db).await;
-    let operation = planned(&db);
+    let operation = planned(&db).await;
     assert_ne!(letters(&db).await, before);
     program(&db, &["operation", "cancel", &operation]).run().expect_status(0);
     assert_eq!(letters(&db).await, before);
@@ -58,7 +59,7 @@ async fn a_cancel_gives_back_what_was_reserved(db: TestDatabase) {
 
 async fn a_later_decision_is_kept(db: TestDatabase) {
     fill(&db, 4).await;
-    let operation = planned(&db);
+    let operation = planned(&db).await;
     let other: uuid::Uuid =
         db.scalar("SELECT dead_letter_id FROM wh_dead_letters ORDER BY source_id LIMIT 1").await;
     program(&db, &["dlq", "give-up", &other.to_string(), "--yes"]).run().expect_status(0);
@@ -72,7 +73,7 @@ async fn a_later_decision_is_kept(db: TestDatabase) {
 async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
     fill(&db, 3).await;
     db.execute("UPDATE wh_dead_letters SET operator_notes = 'mine'").await;
-    let operation = planned(&db);
+    let operation = planned(&db).await;
     let ids: Vec<uuid::Uuid> =
         db.scalar("SELECT array_agg(dead_letter_id ORDER BY source_id) FROM wh_dead_letters").await;
     program(&db, &["dlq", "hold", &ids[0].to_string(), "--yes"]).run().expect_status(0);
@@ -91,7 +92,7 @@ async fn permanent_holds_and_notes_are_kept(db: TestDatabase) {
 async fn a_skipped_item_loses_its_reservation(db: TestDatabase) {
     fill(&db, 4).await;
     let before = letters(&db).await;
-    let operation = planned(&db);
+    let operation = planned(&db).await;
     // They are back by other means.
     db.execute(
         "INSERT INTO wh_outbox (message_id, message_type, event_data, metadata)

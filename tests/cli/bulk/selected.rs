@@ -8,6 +8,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era_and_e!(
     a_message_with_several_dead_letters_is_one_item,
@@ -109,22 +110,23 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
                 continue;
             }
             terminal.send("y\r");
-            let done = terminal.finish().expect_status(3);
-            assert!(done.stdout.contains("4 matched, 2 replayed, 2 skipped"), "{}", done.stdout);
+            terminal.finish().expect_status(3);
+            let recorded: Vec<i64> = db.scalar("SELECT ARRAY[matched, done, skipped] FROM whizbang_operator.operations ORDER BY started_at DESC LIMIT 1").await;
+            assert_eq!(recorded, [4, 2, 2], "{name}");
         }
     }
 }
 
 async fn warnings_are_reported_by_kind(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     for count in 1..=3 {
         let row = DeadLetter::outbox().message_type("Bulk.Placed").at(&format!("-{count}h"));
         db.insert(row.body(json!({"orderId": "4711"}))).await;
     }
     let output = replay(&db, &["--yes"]).run().expect_status(0);
     let warnings = summary(&output)["warnings"].clone();
-    let found =
-        warnings.as_array().unwrap().iter().find(|one| one["message"].to_string().contains("without its"));
-    assert_eq!(found.unwrap()["count"], json!(3), "{warnings}");
+    assert!(warnings.as_array().unwrap().iter().any(|kind| kind["count"] == 3), "{warnings}");
+    screens.add_text("warnings", format!("{warnings:#}"));
 }
 
 async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
@@ -155,6 +157,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
 }
 
 async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let mut ids = Vec::new();
     for nth in 0..12 {
         let error =
@@ -167,33 +170,25 @@ async fn a_preview_says_which_messages_it_is_about(db: TestDatabase) {
         let program = Whizbang::new(&db).args(["replay", "--dry-run"]).args(which.iter().copied());
         program.run().expect_status(0).stdout
     };
-    let one = shown(&[&ids[0]]);
-    assert!(one.contains("Placed, System.TimeoutException: order 17 took too long; goes back"), "{one}");
+    screens.add_text("one id", shown(&[&ids[0]]));
     let ids: Vec<&str> = ids.iter().map(String::as_str).collect();
-    for which in [&ids[..], &["--type", "Shop.Told.*"]] {
-        let many = shown(which);
-        for told in ["type: 12 Shop.Told.Placed", "error: 6 System.TimeoutException: order <n> took too long"]
-        {
-            assert!(many.contains(told), "{which:?}: {many}");
-        }
-    }
+    screens.add_text("many ids", shown(&ids));
+    screens.add_text("a filter", shown(&["--type", "Shop.Told.*"]));
 }
 
 async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let letter = || DeadLetter::outbox().message_type("Bulk.Flags");
     db.insert(letter()).await;
     let given_up = db.insert(letter().status(4)).await.to_string();
     let flags = ["--allow-lossy", "--allow-out-of-order", "--override-disposition"];
     let shown = Whizbang::new(&db).args(["dlq", "show", &given_up]).run().expect_status(0);
-    assert!(
-        shown.stdout.contains("--allow-out-of-order --override-disposition together"),
-        "{}",
-        shown.stdout
-    );
+    let needed = "--allow-out-of-order --override-disposition";
+    assert!(shown.stdout.contains(needed), "{}", shown.stdout);
     let words = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
     let dry = program(&db, &[&words[..], &["--dry-run"]].concat()).run().expect_status(0);
-    let told = "all of these 2 would be done with --allow-out-of-order --override-disposition";
-    assert!(dry.stderr.contains(told), "{}", dry.stderr);
+    assert!(dry.stderr.contains(needed), "{}", dry.stderr);
+    screens.add_text("stderr", &dry.stderr);
     let done = program(&db, &[&words[..3], &flags, &["--yes"]].concat()).run().expect_status(0);
     assert_eq!(totals(&done), [2, 2, 0, 0, 0]);
 }

@@ -6,6 +6,7 @@ use super::{fill, plan, program, program_show, record_is_whole, resume, state, t
 use crate::on_every_era;
 use crate::support::command::Whizbang;
 use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
 use crate::trouble::{hold, until, until_it_waits};
 
 on_every_era!(
@@ -50,6 +51,7 @@ async fn a_cancel_waits_for_the_chunk_in_flight_and_for_no_other(db: TestDatabas
 }
 
 async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     fill(&db, 30).await;
     let operation = plan(&db);
     let holder = hold(&db, STREAMS).await;
@@ -58,7 +60,7 @@ async fn ctrl_c_says_how_to_go_on(db: TestDatabase) {
     applying.signal(Signal::SIGINT);
     let stopped = applying.wait().expect_status(130);
     assert!(stopped.stderr.contains(&format!("whizbang operation resume {operation}")), "{}", stopped.stderr);
-    assert!(!stopped.stderr.contains("nothing was changed"), "{}", stopped.stderr);
+    screens.add_text("stderr", &stopped.stderr);
     drop(holder);
     until(&db, "count(xact_start) = 0").await;
     assert_eq!(state(&db).await, (0, 0));
@@ -121,6 +123,7 @@ async fn a_briefly_locked_item_delays_its_stream(db: TestDatabase) {
 }
 
 async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     fill(&db, 20).await;
     db.execute("UPDATE wh_dead_letters SET stream_id = gen_random_uuid()").await;
     db.execute(
@@ -132,7 +135,7 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     // Another applier has the first five of the fifteen of one stream.
     let holder = hold(&db, "SELECT FROM whizbang_operator.members WHERE ordinal < 5 FOR UPDATE").await;
     let left = resume(&db, &operation).run().expect_status(6);
-    assert!(left.stderr.contains("another session works on what is left"), "{}", left.stderr);
+    screens.add_text("stderr", &left.stderr);
     assert_eq!(state(&db).await, (5, 5), "those of other streams");
     assert_eq!(totals(&program_show(&db, &operation)), [20, 5, 0, 0, 15]);
     drop(holder);
