@@ -6,6 +6,7 @@ use crate::saga::repair::{COMPLETE, LOCKED, REFUND, captured, config, keys, paid
 use crate::saga::{checkout, checkout_id, rows};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
 
 mod catalog;
 mod chaos;
@@ -47,6 +48,7 @@ async fn a_saga_past_its_deadline_is_proposed_and_then_repaired_once() {
 
 #[tokio::test]
 async fn a_participant_that_is_down_stops_all_repairs() {
+    let mut screens = Screens::new();
     let (db, _) = paid("PAID").await;
     for n in 2..=8 {
         captured(&db, n, "PAID").await;
@@ -56,8 +58,7 @@ async fn a_participant_that_is_down_stops_all_repairs() {
     let config = by_policy("compensate").replace("count(*) > 0 AS durable", &silent);
     let output = reconcile(&db, &config, APPLY).expect_status(1);
     assert_eq!(output.json()["summary"]["applied"], false);
-    assert!(output.stderr.contains("1 of 3 questions have no answer"), "{}", output.stderr);
-    assert!(output.stderr.contains("5 sagas were not asked about"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
     // A command is suggested only if it would be accepted, and then in full.
     let advice = "--apply --max-repairs";
@@ -137,19 +138,16 @@ async fn an_uncheckable_invariant_prevents_repairs_it_might_govern() {
     let broken = SHIPPED.replace("POLICY", "human").replace("FROM checkouts", "FROM gone");
     let config = format!("{}{broken}", by_policy("compensate"));
     let output = reconcile(&db, &config, APPLY).expect_status(78);
-    assert!(
-        output.stderr.contains("mend the query of the invariant shipped-without-paid"),
-        "{}",
-        output.stderr
-    );
+    assert!(output.stderr.contains("shipped-without-paid"), "{}", output.stderr);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
     let looked = reconcile(&db, &config, &[]).expect_status(3);
-    assert!(looked.stderr.contains("could not be checked"), "{}", looked.stderr);
+    assert!(looked.stderr.contains("shipped-without-paid"), "{}", looked.stderr);
     assert!(!looked.stderr.contains("--apply"), "{}", looked.stderr);
 }
 
 #[tokio::test]
 async fn a_duplicated_saga_is_skipped_without_blocking_others() {
+    let mut screens = Screens::new();
     let (db, twice) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
     let doubling = format!("FROM checkouts JOIN generate_series(1, 2) AS n ON n = 1 OR id = '{twice}'");
@@ -160,11 +158,12 @@ async fn a_duplicated_saga_is_skipped_without_blocking_others() {
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 1);
     let by_hand = ["saga", "compensate", &twice, "--reason", "r", "--yes"];
     let output = Whizbang::new(&db).config(&config).args(by_hand).run().expect_status(6);
-    assert!(output.stderr.contains("several rows"), "{}", output.stderr);
+    screens.add(&output);
 }
 
 #[tokio::test]
 async fn a_saga_without_an_id_harms_no_other() {
+    let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     captured(&db, 2, "PAID").await;
     let nameless = format!("SELECT nullif(id, '{}') AS saga_id", checkout_id(2));
@@ -173,7 +172,7 @@ async fn a_saga_without_an_id_harms_no_other() {
     assert_eq!((rows(&output).len(), &rows(&output)[0]["saga_id"]), (1, &json!(id)));
     assert_eq!(output.json()["summary"]["overdue_unknown"], 1);
     let list = Whizbang::new(&db).config(&config).args(["saga", "list"]).run().expect_status(0);
-    assert!(list.stderr.contains("cannot be read"), "{}", list.stderr);
+    screens.add_text("stderr", &list.stderr);
 }
 
 #[tokio::test]

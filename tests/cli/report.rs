@@ -8,6 +8,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::services::add_billing_service;
 
 const REPORT: [&str; 5] = ["report", "--since", "3h", "--within", "1m"];
@@ -92,11 +93,12 @@ on_eras!([era_c C] a_missing_part_hides_no_other);
 async fn a_slow_part_is_left_out_and_names_the_flag(db: TestDatabase) {
     let slow = "[saga.slow]\nquery = \"SELECT 1 AS saga_id FROM pg_sleep(600)\"\nterminal = [\"DONE\"]\n";
     let output = Whizbang::new(&db).config(slow).args(["report", "--within", "1s"]).run().expect_status(3);
-    assert!(output.stderr.contains("the sagas of slow within 1s. `--within 60s`"), "{}", output.stderr);
+    assert!(output.stderr.contains("slow") && output.stderr.contains("--within 60s"), "{}", output.stderr);
 }
 on_eras!([era_e_plus EPlus] a_slow_part_is_left_out_and_names_the_flag);
 
 async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
+    let mut screens = Screens::new();
     add_billing_service(&db).await;
     let sagas = "[saga.checkout]\nterminal = ['DONE']\nquery = \"SELECT *, 'PAID' AS state, 'EUR' AS currency \
                  FROM (VALUES ('shared', 100), (current_setting('search_path'), 7)) AS s (saga_id, amount)\"\n";
@@ -104,6 +106,6 @@ async fn a_saga_that_several_services_see_counts_once(db: TestDatabase) {
     let report = program.run().json();
     assert_eq!(report["data"][0]["money"][0]["amount"], "107", "{report}");
     assert_eq!(report["data"][1]["money"][0]["amount"], "7", "{report}");
-    assert!(report["data"][1]["left_out"].to_string().contains("already have 1 of"), "{report}");
+    screens.add_text("left out", &report["data"][1]["left_out"]);
 }
 on_eras!([era_c C] a_saga_that_several_services_see_counts_once);

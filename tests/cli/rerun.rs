@@ -8,6 +8,7 @@ use crate::support::data::{DeadLetter, MESSAGE_TYPE, PERSPECTIVE};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::{on_era_e, on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(undoing_a_promote_needs_a_flag_once_its_followers_have_run);
@@ -85,6 +86,7 @@ pub fn import(db: &TestDatabase, lines: &str, flags: &[&str]) -> Output {
 }
 
 async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     db.insert(DeadLetter::outbox_of_e().stream(stream)).await;
     let exported = move_to_file(&db, &[]).await;
@@ -117,7 +119,7 @@ async fn nothing_revives_a_message_of_a_purged_stream(db: TestDatabase) {
         assert_eq!(import(&db, &exported, flags).expect_status(6).json()["data"][0]["code"], "stream-purged");
     }
     assert_eq!(db.checksum_wh_tables().await, before);
-    assert!(outlook(&db, &pending).contains("purged"));
+    screens.add_text("outlook", outlook(&db, &pending));
     done(&db, &["dlq", "give-up", &pending]);
 }
 
@@ -205,13 +207,14 @@ fn event_letter(stream: Uuid, is_event: bool) -> Row {
 }
 
 async fn an_event_of_a_sealed_stream_is_refused(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     set_lifecycle(&db, stream, "Sealed", "now()").await;
     let event = db.insert(event_letter(stream, true)).await.to_string();
     let command = db.insert(event_letter(stream, false)).await.to_string();
     assert_eq!(refusal(&db, &["replay", &event, OUT_OF_ORDER]), "stream-sealed");
     assert_eq!(refusal(&db, &["dlq", "retry-by-service", &event]), "stream-sealed");
-    assert!(outlook(&db, &event).contains("sealed"));
+    screens.add_text("outlook", outlook(&db, &event));
     done(&db, &["replay", &command, OUT_OF_ORDER]);
 }
 

@@ -10,6 +10,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::proxy::Proxy;
+use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(
@@ -83,6 +84,7 @@ async fn dispositions(db: &TestDatabase) -> Value {
 }
 
 async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
+    let mut screens = Screens::new();
     letters(&db).await;
     let ran = Book::new(HOLD).run(&db, &["--yes", "--actor", "cron"]).expect_status(0);
     let report = ran.json();
@@ -101,7 +103,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
         (&json!(4), &json!(3), &json!(1), &json!(0), &json!(0))
     );
     assert_eq!(dispositions(&db).await, json!([2, 2, 2]));
-    assert!(ran.stderr.contains("step 2/4: hold"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("2/4"), "{}", ran.stderr);
     let operations: Value = db
         .scalar(
             "SELECT jsonb_agg(jsonb_build_array(o.action, p.action, o.reason, o.actor, o.state, o.done) ORDER BY o.started_at)
@@ -120,7 +122,7 @@ async fn steps_run_in_order_as_parts_of_one_operation(db: TestDatabase) {
     whole.expect_status(0);
     let undo = ["undo", summary["operation_id"].as_str().unwrap(), "--reason", "mistake", "--yes"];
     let refused = Whizbang::new(&db).args(undo).run().expect_status(6);
-    assert!(refused.stderr.contains("each of its steps is a change of its own"), "{}", refused.stderr);
+    screens.add(&refused);
 }
 
 #[tokio::test]
@@ -158,6 +160,7 @@ async fn a_dry_run_changes_nothing_however_a_step_is_written() {
 }
 
 async fn a_dry_run_goes_through_all_of_it_and_changes_nothing(db: TestDatabase) {
+    let mut screens = Screens::new();
     letters(&db).await;
     let report = Book::new(HOLD).run(&db, &["--dry-run"]).expect_status(0).json();
     assert_eq!(report["data"][1]["result"], "done");
@@ -184,7 +187,7 @@ when = { step = "hold", summary = { matched = ">3", done = ">0" } }
 "#;
     let report = Book::new(&format!("{HOLD}{after}")).run(&db, &["--dry-run"]).expect_status(0).json();
     assert_eq!(steps(&report)[4..], [step("after", "done", Some(0)), step("never", "skipped", None)]);
-    assert_eq!(report["data"][4]["message"], "shown as if its condition on `hold` held");
+    screens.add_text("message", &report["data"][4]["message"]);
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
 }
 
@@ -237,24 +240,21 @@ async fn the_example_replays_what_is_transient_and_pages_once_for_what_stays(db:
     let strict = Book::new(&example.replace("allow_skipped = true\n", ""));
     let ended = strict.run(&db, &[]).expect_status(6).json();
     let message = ended["data"][0]["message"].as_str().unwrap();
-    assert!(message.ends_with("allow_skipped = true"), "{message}");
+    assert!(message.contains("allow_skipped = true"), "{message}");
 }
 
 #[test]
 fn a_new_file_starts_from_the_example_and_wrong_lines_are_named() {
+    let mut screens = Screens::new();
     let run = |text: &str| {
         let book = Book::new(text);
         let file = book.folder.path().join("nightly.toml");
         Whizbang::without_database().args(["runbook"]).args([file]).args(["--check"]).run()
     };
     let example = Whizbang::without_database().args(["runbook", "--example"]).run().expect_status(0).stdout;
-    let right = run(&example).expect_status(0).stderr;
-    assert!(right.contains("1. replay: whizbang replay --failure-reason "), "{right}");
+    screens.add_text("stderr", &run(&example).expect_status(0).stderr);
     let steps = "[[step]]\nname = \"a\"\nrun = [\"fnd\"]\n[[step]]\nname = \"b\"\nrun = [\"dlq list\"]\n";
-    let wrong = run(steps).expect_status(78).stderr;
-    for told in ["line 3: step `a`", "'find'", "line 6: step `b`", "run = [\"dlq\", \"list\"]"] {
-        assert!(wrong.contains(told), "{told}: {wrong}");
-    }
+    screens.add_text("stderr", &run(steps).expect_status(78).stderr);
 }
 
 #[tokio::test]
@@ -269,6 +269,7 @@ async fn a_read_only_runbook_needs_no_record() {
 
 #[tokio::test]
 async fn a_runbook_runs_once_at_a_time() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     // The lock is keyed by the runbook's name. Here another session holds it.
     let slow = Book::new("[[step]]\nname = \"a\"\nrun = [\"dlq\", \"list\", \"--error-matches\", \"x\"]\n");
@@ -281,7 +282,7 @@ async fn a_runbook_runs_once_at_a_time() {
     // Only one that has the lock keeps the second from running.
     db.until(LOCKED).await;
     let second = slow.run(&db, &[]).expect_status(6);
-    assert!(second.stderr.contains("another run goes on"), "{}", second.stderr);
+    screens.add_text("stderr", &second.stderr);
     slow.run(&db, &["--skip-if-running"]).expect_status(0);
     sqlx::raw_sql("ROLLBACK").execute(&mut blocker).await.unwrap();
     first.wait().expect_status(0);
@@ -338,6 +339,7 @@ async fn a_runbook_that_is_killed_takes_its_step_along() {
 
 #[tokio::test]
 async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let book = Book::new(HOLD);
     let (running, mut blocker) = held_up(&db, &book).await;
@@ -354,7 +356,7 @@ async fn a_runbook_that_is_stopped_stops_its_step_and_is_seen_as_unfinished() {
     for verb in ["resume", "cancel"] {
         let refused =
             Whizbang::new(&db).args(["operation", verb, id, "--reason", "go on"]).run().expect_status(6);
-        assert!(refused.stderr.contains("by being run again"), "{}", refused.stderr);
+        screens.add(&refused);
     }
     // The lock went with it.
     book.run(&db, &["--dry-run"]).expect_status(0);
@@ -375,16 +377,17 @@ async fn no_password_appears_in_step_arguments() {
 
 #[tokio::test]
 async fn a_wrong_runbook_runs_nothing() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     letters(&db).await;
     let book = Book::new(&format!("{HOLD}[[step]]\nname = \"bad\"\nrun = [\"dlq\", \"lst\"]\n"));
     for args in [&["--yes"][..], &["--check"]] {
         let refused = book.run(&db, args).expect_status(78);
-        assert!(refused.stderr.contains("step `bad`"), "{}", refused.stderr);
+        screens.add_text("stderr", &refused.stderr);
     }
     assert_eq!(dispositions(&db).await, json!([0, 0, 0]));
     let right = Book::new(HOLD).run(&db, &["--check"]).expect_status(0);
-    assert!(right.stderr.contains("runbook nightly is right: 4 steps"), "{}", right.stderr);
+    screens.add_text("stderr", &right.stderr);
 }
 
 #[tokio::test]

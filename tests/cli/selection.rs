@@ -9,6 +9,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(
@@ -308,6 +309,7 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
 
 // We print `promote $ID --table outbox`. With an empty variable, only the table remains.
 async fn a_table_alone_selects_nothing(db: TestDatabase) {
+    let mut screens = Screens::new();
     db.insert(Row::outbox()).await;
     db.insert(DeadLetter::outbox()).await;
     let verbs: [&[&str]; 4] =
@@ -315,7 +317,7 @@ async fn a_table_alone_selects_nothing(db: TestDatabase) {
     for verb in verbs {
         let lost = [verb, &["--table", "outbox", "--yes"]].concat();
         let refused = change(&db, &lost).run().expect_status(2);
-        assert!(refused.stderr.contains("nothing is selected"), "{}", refused.stderr);
+        screens.add(&refused);
         let all = [verb, &["--table", "outbox", "--all", "--dry-run"]].concat();
         assert_eq!(matched(&change(&db, &all).run().expect_status(0)), 1, "{verb:?}");
     }

@@ -8,6 +8,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::database::{SCHEMA, TestDatabase};
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 on_every_era!(an_overdue_rewind_is_reported, rows_that_maintenance_should_have_deleted_are_reported);
 
@@ -75,19 +76,23 @@ async fn an_overdue_schedule_is_reported_unless_it_is_paused_or_acknowledged() {
 
 #[tokio::test]
 async fn an_instance_on_standby_does_not_count_as_working() {
+    let mut screens = Screens::new();
     let db = running_service().await;
     let stream = waiting_message(&db).await;
     db.execute("UPDATE wh_service_instances SET lifecycle_phase = 'StandingBy', startup_stage = 70").await;
-    assert_reported(&db, "instances", 2, stream, "phase StandingBy, startup stage 70");
+    assert_reported(&db, "instances", 2, stream, "StandingBy");
     let stuck = lane(&db, stream);
     assert_eq!([&stuck["cause"], &stuck["state"]], ["instance-not-claiming", "stalled"]);
+    screens.add(&run(&db, &["check", "instances"]).expect_status(2));
 
     let message = run(&db, &["message", "show", stuck["message_id"].as_str().unwrap()]);
     assert!(message.stderr.contains("StandingBy"), "{message:#?}");
 
     let working = db.insert(Row::live_instance()).await;
     assert_ok(&db, "instances");
-    assert_eq!(lane(&db, stream)["why"], format!("{working} may take it"));
+    let why = lane(&db, stream)["why"].to_string();
+    assert!(why.contains(&working.to_string()), "{why}");
+    screens.add_text("why", why);
 }
 
 async fn require_a_map(db: &TestDatabase) {
@@ -208,6 +213,7 @@ async fn an_item_without_an_event_body_is_reported_and_can_be_given_up() {
 
 #[tokio::test]
 async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
+    let mut screens = Screens::new();
     let db = running_service().await;
     require_a_map(&db).await;
     db.execute(&format!(
@@ -231,7 +237,9 @@ async fn a_role_with_older_grants_skips_the_new_checks_with_one_warning() {
     .await;
     for args in [&["check"][..], &["overview"], &["metrics"], &["stream", "blocked"]] {
         let output = as_role(args).expect_status(0);
-        assert_eq!(output.stderr.matches("lacks grants").count(), 1, "{output:#?}");
+        let warnings = output.stderr.lines().filter(|line| line.starts_with("warning:"));
+        screens.add_text(&args.join(" "), warnings.collect::<Vec<_>>().join("\n"));
+        assert_eq!(output.stderr.matches("warning:").count(), 1, "{output:#?}");
     }
     as_role(&["check", "roles"]).expect_status(3);
 }

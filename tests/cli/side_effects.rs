@@ -8,6 +8,7 @@ use crate::rerun::{change, done, import, move_to_file, operation, promote};
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_eras!(
     [era_c C, era_e_plus EPlus]
@@ -47,10 +48,11 @@ async fn a_write_to_an_unknown_table_is_reported_by_the_change_and_its_undo(db: 
 }
 
 async fn side_effects_are_unknown_without_track_counts(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     db.execute(&format!("ALTER DATABASE {} SET track_counts = off", db.name())).await;
     let row = db.insert(Row::outbox()).await.to_string();
     assert_eq!(done(&db, &["park", &row])["after"]["side_effects"], "unknown");
-    assert!(undo_warnings(&db).contains("may have written to other tables"));
+    screens.add_text("warnings", undo_warnings(&db));
 }
 
 /// Adds a collective item that one handler has finished and another has begun. Returns the item and its event.

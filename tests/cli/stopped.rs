@@ -7,6 +7,7 @@ use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 on_every_era!(
     work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue,
@@ -87,20 +88,23 @@ fn explained(db: &TestDatabase, stream: Uuid) -> (Value, String, Vec<String>) {
 }
 
 async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let Service { owner, stream, worked_on } = service(&db).await;
     assert_eq!(need_somebody(&db), 1);
 
     silent_since(&db, owner, "-45s").await;
     assert_eq!(need_somebody(&db), 1);
-    let told = format!("instance {owner} at orders-7d9c has been silent for");
+    let told = owner.to_string();
     for args in [&["overview"][..], &["stream", "blocked"]] {
         let notes = run(&db, args).expect_status(0).stderr;
-        assert!(notes.contains(&told) && notes.contains("m at the latest"), "{notes}");
+        assert!(notes.contains(&told), "{notes}");
+        screens.add_text(&args.join(" "), notes);
     }
     assert!(run(&db, &["check", "instances", "blocked-streams"]).stdout.contains(&told));
     let (lane, text, remedies) = explained(&db, stream);
     assert_eq!((&lane["cause"], &lane["stalled"]), (&json!("instance-stopped"), &json!(false)));
-    assert!(text.contains(&told) && text.contains("m at the latest"), "{text}");
+    assert!(text.contains(&told), "{text}");
+    screens.add_text("stopped", text);
     assert_eq!(remedies, ["wait"], "a healthy message is no dead letter");
     let (lane, text, remedies) = explained(&db, worked_on);
     assert_eq!((&lane["cause"], &lane["stalled"]), (&json!("dead-lease-instance-gone"), &json!(false)));
@@ -111,7 +115,8 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
     assert_eq!(need_somebody(&db), 1 + OWNED);
     let (lane, text, remedies) = explained(&db, stream);
     assert_eq!((&lane["cause"], &lane["stalled"]), (&json!("unclaimed-owned-by-another"), &json!(true)));
-    assert!(text.contains("should have removed it 1m"), "{text}");
+    assert!(text.contains(" 1m"), "{text}");
+    screens.add_text("overdue", text);
     assert_eq!(remedies, ["wait"]);
     // An instance that has just started has had no time for it yet.
     db.execute(&format!("UPDATE wh_service_instances SET started_at = now() WHERE instance_id <> '{owner}'"))
@@ -120,16 +125,17 @@ async fn work_of_a_stopped_instance_needs_nobody_until_takeover_is_overdue(db: T
 }
 
 async fn the_lack_of_a_live_instance_is_named_as_the_cause(db: TestDatabase) {
-    let Service { stream, worked_on, .. } = service(&db).await;
+    let mut screens = Screens::per_era();
+    let Service { owner, stream, worked_on } = service(&db).await;
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1 hour'").await;
     assert_eq!(need_somebody(&db), 1);
     let overview = run(&db, &["overview"]).expect_status(0);
-    assert!(overview.stdout.contains("no instance is alive, so no message runs"));
-    assert!(!overview.stderr.contains("has been silent"), "{}", overview.stderr);
+    assert!(!overview.stderr.contains(&owner.to_string()), "{}", overview.stderr);
+    screens.add_text("needs", &json(&db, &["overview"])["data"][0]["needs"]);
     for stream in [stream, worked_on] {
         let (lane, text, remedies) = explained(&db, stream);
         assert_eq!((&lane["cause"], &lane["stalled"]), (&json!("unclaimed-no-instance"), &json!(false)));
-        assert!(text.contains("start the service"), "{text}");
+        screens.add_text("explanation", text);
         assert_eq!(remedies, ["wait"]);
     }
     // An item with many attempts may be what crashes the instances.

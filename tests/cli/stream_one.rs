@@ -8,6 +8,7 @@ use crate::support::command::{Output, Whizbang};
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_every_era!(
@@ -37,6 +38,7 @@ async fn ids_are_those_of_rows_that_block_or_stall(db: TestDatabase) {
 }
 
 async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     // The outbox worker gives up the row that it claims as attempt 10.
@@ -50,8 +52,7 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
     };
     let wait = remedy("wait");
     assert_eq!(wait["claimable"], 1, "{wait}");
-    let effect = wait["effect"].as_str().unwrap();
-    assert!(effect.contains("without running it") && !effect.contains("fails once more"), "{effect}");
+    screens.add_text("effect", &wait["effect"]);
     // The command that is printed is one that is not refused.
     let command = remedy("retry")["command"].as_str().unwrap().replace("'..'", "test");
     let words = command.strip_prefix("whizbang ").unwrap().split(' ');
@@ -66,10 +67,11 @@ async fn a_row_out_of_tries_is_not_promised_another_run(db: TestDatabase) {
 }
 
 async fn only_the_tables_that_were_asked_for_are_said_to_have_no_row(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).parked()).await;
     let shown = blocked(&db, stream, &["--table", "inbox"]).expect_status(0);
-    assert!(shown.stderr.contains("no inbox message waits in the stream"), "{}", shown.stderr);
+    screens.add(&shown);
 }
 
 async fn flags_of_the_list_are_refused_with_an_id(db: TestDatabase) {

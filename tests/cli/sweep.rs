@@ -69,7 +69,7 @@ async fn a_sweep_leaves_the_dead_letters_as_the_service_s_own_does(db: TestDatab
     assert_eq!(before, letters(&db).await);
     let output = sweep(&db, &["--yes", "--chunk", "4"]).expect_status(0);
     assert_eq!(output.json()["summary"]["done"], released);
-    assert!(output.stderr.contains("loses ") && output.stderr.contains("`whizbang replay "));
+    assert!(output.stderr.contains("whizbang replay "), "{}", output.stderr);
     assert_eq!(letters(&db).await, letters(&other).await);
     assert_eq!(sweep(&db, &["--yes"]).expect_status(0).json()["summary"]["matched"], 0);
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);

@@ -11,6 +11,7 @@ use crate::support::era::Era;
 use crate::support::pooler::Pooler;
 use crate::support::proxy::Proxy;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(
@@ -38,15 +39,23 @@ fn park(program: Whizbang, id: Uuid) -> Whizbang {
     program.args(["park", "--yes", "--reason", "incident"]).args([id.to_string()])
 }
 
-/// Asserts the exit code, and that standard error has only this message and hint.
+/// Asserts the exit code, and that standard output is empty. Returns the error and its hints.
 #[track_caller]
-fn trouble(output: Output, status: i32, message: &str, hint: &str) {
+fn trouble(output: Output, status: i32) -> String {
     let output = output.expect_status(status);
     assert_eq!(output.stdout, "");
-    let error = output.stderr.lines().find(|line| line.starts_with("error: ")).unwrap_or_default();
-    assert!(error.contains(message), "no '{message}' in {}", output.stderr);
-    let hinted = output.stderr.lines().any(|line| line.starts_with("  hint: ") && line.contains(hint));
-    assert!(hinted, "no hint '{hint}' in {}", output.stderr);
+    let lines = output.stderr.lines().skip_while(|line| !line.starts_with("error:"));
+    let error = lines.collect::<Vec<_>>().join("\n");
+    assert!(error.contains("hint:"), "no error with a hint in {}", output.stderr);
+    error
+}
+
+/// Like [`trouble`], for an error that quotes `text` from PostgreSQL. Returns only the hints.
+#[track_caller]
+fn server_trouble(output: Output, status: i32, text: &str) -> String {
+    let error = trouble(output, status);
+    assert!(error.contains(text), "no '{text}' in {error}");
+    error.lines().filter(|line| line.contains("hint:")).collect::<Vec<_>>().join("\n")
 }
 
 /// Holds a lock in a transaction that never ends by itself.
@@ -78,69 +87,71 @@ pub async fn until(db: &TestDatabase, condition: &str) {
 
 #[test]
 fn a_database_that_is_named_nowhere() {
+    let mut screens = Screens::new();
     let output = Whizbang::without_database().env("PGHOST", "/nowhere").args(["dlq", "list"]).run();
-    trouble(output, 8, "there is no socket in /nowhere", "PGHOST");
+    screens.add_text("error", trouble(output, 8));
 }
 
 #[test]
 fn a_server_that_is_not_there() {
+    let mut screens = Screens::new();
     let output = at("postgresql://oncall@127.0.0.1:1/orders").args(["dlq", "list"]).run();
-    trouble(output, 8, "nothing listens there", "check that the server is running");
+    screens.add_text("error", trouble(output, 8));
 }
 
 #[tokio::test]
 async fn a_wrong_password() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let mut url = url::Url::parse(&db.tcp_url()).unwrap();
     url.set_password(Some("wrong-horse")).unwrap();
     let output = at(url.as_str()).args(["dlq", "list"]).run();
     assert!(!output.stderr.contains("wrong-horse"));
-    trouble(
-        output,
-        8,
-        "the login of user postgres failed",
-        "the password, which came from WHIZBANG_DATABASE_URL",
-    );
+    screens.add_text("error", trouble(output, 8));
 }
 
 #[tokio::test]
 async fn an_unknown_database() {
+    let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
     let url = db.url().replace(db.name(), "no_such_database");
     let output = at(&url).args(["dlq", "list"]).run();
-    trouble(output, 8, "database no_such_database does not exist", "check the database");
+    screens.add_text("hints", server_trouble(output, 8, "no_such_database"));
 }
 
 async fn a_wrong_schema(db: TestDatabase) {
+    let mut screens = Screens::new();
     let output = Whizbang::new(&db).args(["dlq", "list", "--schema", "elsewhere"]).run();
-    trouble(output, 7, "schema 'elsewhere' has no wh_outbox", SCHEMA);
+    screens.add_text("error", trouble(output, 7));
 }
 
 #[tokio::test]
 async fn a_database_without_any_service() {
+    let mut screens = Screens::new();
     let db = TestDatabase::empty().await;
     let output = Whizbang::new(&db).args(["dlq", "list"]).run();
-    trouble(output, 7, "no schema of this database has a wh_outbox", "migrate run --stand-alone");
+    screens.add_text("error", trouble(output, 7));
 }
 
 async fn several_schemas_and_none_named(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     db.execute("CREATE SCHEMA billing_svc; CREATE TABLE billing_svc.wh_outbox (LIKE orders_svc.wh_outbox)")
         .await;
     let output = Whizbang::new(&db).args(["dlq", "list"]).run();
-    trouble(output, 2, "several services: billing_svc, orders_svc", "--all-schemas");
-    trouble(park(Whizbang::new(&db), id).run(), 2, "several services", "--schema");
+    screens.add_text("read", trouble(output, 2));
+    screens.add_text("change", trouble(park(Whizbang::new(&db), id).run(), 2));
     let output = park(Whizbang::new(&db), id).args(["--all-schemas"]).run();
-    trouble(output, 2, "one service at a time", "--schema");
+    screens.add_text("change of all schemas", trouble(output, 2));
 }
 
 async fn a_role_without_privileges(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = db.insert(Row::outbox()).await;
     let (role, url) = db.create_role().await;
     let before = db.checksum_wh_tables().await;
-    let grants = "whizbang migrate grants";
-    trouble(at(&url).args(["dlq", "list"]).run(), 9, "may not use schema", grants);
-    trouble(park(at(&url), id).run(), 9, "may not use schema", grants);
+    screens.add_text("read", trouble(at(&url).args(["dlq", "list"]).run(), 9));
+    screens.add_text("change", trouble(park(at(&url), id).run(), 9));
     db.execute(&format!(
         "GRANT USAGE ON SCHEMA {SCHEMA}, public TO {role};
          GRANT SELECT ON ALL TABLES IN SCHEMA {SCHEMA}, public TO {role};
@@ -148,7 +159,7 @@ async fn a_role_without_privileges(db: TestDatabase) {
     ))
     .await;
     at(&url).args(["dlq", "list"]).run().expect_status(0);
-    trouble(park(at(&url), id).run(), 9, "permission denied", grants);
+    screens.add_text("change by a reader", server_trouble(park(at(&url), id).run(), 9, "permission denied"));
     // The plan needs no privilege to change anything.
     let preview = park(at(&url), id).args(["--dry-run", "-o", "json"]).run().expect_status(0).json();
     assert_eq!(preview["summary"]["pending"].as_u64(), Some(1), "{preview}");
@@ -156,11 +167,12 @@ async fn a_role_without_privileges(db: TestDatabase) {
 }
 
 async fn a_read_only_server(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     db.execute(&format!("ALTER DATABASE {} SET default_transaction_read_only = on", db.name())).await;
     Whizbang::new(&db).args(["dlq", "list"]).run().expect_status(0);
-    trouble(park(Whizbang::new(&db), id).run(), 9, "read-only transaction", "connect to the primary");
+    screens.add_text("hints", server_trouble(park(Whizbang::new(&db), id).run(), 9, "read-only transaction"));
     let preview =
         park(Whizbang::new(&db), id).args(["--dry-run", "-o", "json"]).run().expect_status(0).json();
     assert_eq!(preview["summary"]["pending"].as_u64(), Some(1), "{preview}");
@@ -168,17 +180,19 @@ async fn a_read_only_server(db: TestDatabase) {
 }
 
 async fn a_lock_on_a_table_held_too_long(db: TestDatabase) {
+    let mut screens = Screens::new();
     let _holder = hold(&db, LOCK_TABLE).await;
     let output = Whizbang::new(&db).args(["dlq", "list", "--lock-timeout", "200ms"]).run();
-    trouble(output, 6, "lock timeout", "--lock-timeout");
+    screens.add_text("hints", server_trouble(output, 6, "lock timeout"));
 }
 
 async fn a_row_that_a_worker_holds(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     let _holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
     let output = park(Whizbang::new(&db), id).args(["--lock-timeout", "200ms"]).run();
-    trouble(output, 6, "lock timeout", "another session holds a lock");
+    screens.add_text("hints", server_trouble(output, 6, "lock timeout"));
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
@@ -194,10 +208,11 @@ async fn a_failed_change_leaves_a_record_that_its_id_finds(db: TestDatabase) {
 }
 
 async fn a_statement_that_takes_too_long(db: TestDatabase) {
+    let mut screens = Screens::new();
     let _holder = hold(&db, LOCK_TABLE).await;
     let limits = ["--statement-timeout", "200ms", "--lock-timeout", "20s"];
     let output = Whizbang::new(&db).args(["dlq", "list"]).args(limits).run();
-    trouble(output, 10, "statement timeout", "--statement-timeout");
+    screens.add_text("hints", server_trouble(output, 10, "statement timeout"));
 }
 
 async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestDatabase) {
@@ -205,13 +220,16 @@ async fn a_command_that_takes_too_long_is_stopped_on_the_server_too(db: TestData
     let before = db.checksum_wh_tables().await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
     let output = park(Whizbang::new(&db), id).args(["--timeout", "500ms", "--lock-timeout", "20s"]).run();
-    trouble(output, 10, "time limit of the command", "--timeout");
+    // How far the command gets depends on timing, so there is no snapshot.
+    let error = trouble(output, 10);
+    assert!(error.contains("--timeout"), "{error}");
     until_it_is_gone(&db).await;
     drop(holder);
     assert_eq!(before, db.checksum_wh_tables().await);
 }
 
 async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await;
     let before = db.checksum_wh_tables().await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
@@ -219,7 +237,7 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
     let running = program.spawn();
     until_it_waits(&db).await;
     running.signal(Signal::SIGINT);
-    trouble(running.wait(), 130, "interrupted", "nothing was changed");
+    screens.add_text("error", trouble(running.wait(), 130));
     until_it_is_gone(&db).await;
     drop(holder);
     assert_eq!(before, db.checksum_wh_tables().await);
@@ -228,6 +246,7 @@ async fn ctrl_c_stops_it_on_the_server_too_and_leaves_nothing_half_done(db: Test
 
 #[tokio::test]
 async fn a_terminal_that_is_gone_stops_it_on_the_server_too_unless_nohup_started_it() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     let id = db.insert(Row::outbox()).await;
     let holder = hold(&db, "SELECT FROM wh_outbox FOR UPDATE").await;
@@ -236,7 +255,7 @@ async fn a_terminal_that_is_gone_stops_it_on_the_server_too_unless_nohup_started
     let running = waiting().through(["env", "--default-signal=HUP"]).spawn();
     until_it_waits(&db).await;
     running.signal(Signal::SIGHUP);
-    trouble(running.wait(), 130, "interrupted", "nothing was changed");
+    screens.add_text("error", trouble(running.wait(), 130));
     until_it_is_gone(&db).await;
 
     let running = waiting().through(["nohup"]).spawn();
@@ -278,7 +297,7 @@ async fn a_change_whose_commit_is_lost_asks_the_server_what_became_of_it(db: Tes
     let proxy = Proxy::new(&db);
     proxy.lose_the_answer_to_commit();
     let output = park(at(proxy.url()), id).run().expect_status(8);
-    assert!(output.stderr.contains("but the change is committed"), "{}", output.stderr);
+    assert!(output.stderr.contains("is committed"), "{}", output.stderr);
     let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
     assert!(output.stderr.contains(&format!("whizbang audit show {operation}")), "{}", output.stderr);
     let parked: String = db.scalar("SELECT scheduled_for::text FROM wh_outbox").await;

@@ -11,6 +11,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_era_e, on_every_era, on_every_era_and_e};
 
@@ -318,54 +319,48 @@ async fn a_dead_letter_that_the_service_deleted_is_recreated(db: TestDatabase) {
 }
 
 async fn rows_that_changed_since_are_skipped_and_reported(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let row = db.insert(Row::outbox()).await.to_string();
     let letter = db.insert(DeadLetter::outbox()).await.to_string();
     let promoted = db.insert(Row::outbox()).await.to_string();
-    let rows: [(&[&str], String, &str); 5] = [
+    let rows: [(&[&str], String); 5] = [
         (
             &["park", &row],
             format!(
                 "UPDATE wh_outbox SET scheduled_for = 'infinity'::timestamptz, attempts = 4 WHERE message_id = '{row}'"
             ),
-            "other attempts",
         ),
-        (
-            &["retry", &row],
-            format!("DELETE FROM wh_outbox WHERE message_id = '{row}'"),
-            "no longer in the outbox",
-        ),
+        (&["retry", &row], format!("DELETE FROM wh_outbox WHERE message_id = '{row}'")),
         (
             &["dlq", "hold", &letter],
             format!(
                 "UPDATE wh_dead_letters SET operator_notes = operator_notes || E'\\nseen' WHERE dead_letter_id = '{letter}'"
             ),
-            "other operator_notes",
         ),
         (
             &["dlq", "note", &letter, "x"],
             format!("DELETE FROM wh_dead_letters WHERE dead_letter_id = '{letter}'"),
-            "its dead letter is gone",
         ),
         (
             &["promote", "--generation", "1", &promoted],
             format!(
                 "SELECT schedule_next_dead_letter_attempt(dead_letter_id, now()), recover_dead_letter(dead_letter_id) FROM wh_dead_letters WHERE source_id = '{promoted}'"
             ),
-            "in the outbox again",
         ),
     ];
-    for (change_made, then, why) in rows {
+    for (change_made, then) in rows {
         let operation = change(&db, change_made);
         db.execute(&then).await;
         let before = db.checksum_wh_tables().await;
         let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
         assert_eq!(code, "moved-on", "{change_made:?}: {message}");
-        assert!(message.contains(why), "{change_made:?}: {message}");
+        screens.add_text(&change_made.join(" "), message);
         assert_eq!(db.checksum_wh_tables().await, before, "{change_made:?}");
     }
 }
 
 async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let mut worker = Worker::start(&db).await;
     for table in messages(&db) {
         let letter = db.insert(table.dead_letter().at("-1h")).await.to_string();
@@ -380,7 +375,7 @@ async fn a_row_that_a_worker_touched_stays_in_its_table(db: TestDatabase) {
         worker.complete(table, claimed[0]).await;
         let (code, message) = skipped(&undo(&db, &operation, &[]).expect_status(6));
         assert_eq!(code, "moved-on", "{table:?}: {message}");
-        assert!(message.contains("no longer in the"), "{message}");
+        screens.add_text(table.name(), message);
     }
 }
 
@@ -432,7 +427,7 @@ async fn later_operations_ignore_an_undone_one(db: TestDatabase) {
         assert_eq!(schedules().await, 1, "{keep:?}");
         if keep.contains(&"ada") {
             let blocked = Whizbang::new(&db).args(["stream", "blocked", &stream]).run().expect_status(0);
-            assert!(blocked.stdout.contains("ada parked it"), "{keep:?}: {}", blocked.stdout);
+            assert!(blocked.stdout.contains("ada "), "{keep:?}: {}", blocked.stdout);
         }
         change(&db, &free);
         assert_eq!(schedules().await, 2, "{keep:?}");
@@ -513,26 +508,23 @@ async fn a_killed_undo_resumes_where_it_stopped(db: TestDatabase) {
 }
 
 async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let schedule = db.insert(Row::schedule(1)).await;
     let spent = || Row::outbox().attempts(12).failed("no");
-    let steps: [(Row, &[&str], &str); 5] = [
-        (spent(), &["park"], "to the dead letters without running it"),
-        (spent(), &["promote", "--generation", "1"], "to the dead letters without running it"),
-        (Row::outbox().occurrence_of(schedule, 1), &["park"], "must run at most once"),
-        (
-            Row::outbox().occurrence_of(schedule, 1),
-            &["promote", "--generation", "1"],
-            "must run at most once",
-        ),
-        (Row::inbox().parked(), &["unpark"], "the service deletes this inbox row"),
+    let steps: [(Row, &[&str]); 5] = [
+        (spent(), &["park"]),
+        (spent(), &["promote", "--generation", "1"]),
+        (Row::outbox().occurrence_of(schedule, 1), &["park"]),
+        (Row::outbox().occurrence_of(schedule, 1), &["promote", "--generation", "1"]),
+        (Row::inbox().parked(), &["unpark"]),
     ];
-    for (row, verb, told) in steps {
+    for (row, verb) in steps {
         let id = db.insert(row).await.to_string();
         let before = db.checksum_wh_tables().await;
         let operation = change(&db, &[verb, &[&id]].concat());
         let plan = ["operation", "undo", &operation, "--dry-run", "--reason", "r", "-o", "json"];
         let plan = Whizbang::new(&db).args(plan).run().expect_status(0);
-        assert!(plan.stdout.contains(told), "{verb:?}: {}", plan.stdout);
+        screens.add(&plan);
         undo(&db, &operation, &[]).expect_status(0);
         assert_eq!(db.checksum_wh_tables().await, before, "{verb:?}");
     }
@@ -544,6 +536,7 @@ async fn a_warning_about_a_row_does_not_prevent_its_undo(db: TestDatabase) {
 }
 
 async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
+    let mut screens = Screens::new();
     let (one, other) =
         (db.insert(Row::outbox()).await.to_string(), db.insert(Row::outbox()).await.to_string());
     let untouched = db.checksum_wh_tables().await;
@@ -555,16 +548,16 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
     program(&db, &["park", &other, "--actor", "ada"]).run().expect_status(6);
     program(&db, &["retry", &other, "--actor", "ada", "--dry-run"]).run().expect_status(0);
     let nothing = program(&db, &["undo", "--actor", "bea"]).run().expect_status(6);
-    assert!(nothing.stderr.contains("bea has changed nothing"), "{}", nothing.stderr);
+    screens.add_text("stderr", &nothing.stderr);
     assert_eq!(db.checksum_wh_tables().await, after);
     let undone = program(&db, &["undo", "--actor", "ada"]).run().expect_status(0);
-    assert!(undone.stderr.starts_with("takes back: park of 1 item, "), "{}", undone.stderr);
-    let told = format!(" by ada: it was the wrong one (operation {operation})");
-    assert!(undone.stderr.contains(&told), "{}", undone.stderr);
+    let first_line = undone.stderr.lines().next().unwrap();
+    assert!(undone.stderr.contains(&operation), "{}", undone.stderr);
+    screens.add_text("what is undone", first_line);
     assert_eq!(db.checksum_wh_tables().await, before);
     // Repeating the command does not approve undoing an older change.
     let second = program(&db, &["undo", "--actor", "ada"]).run().expect_status(5);
-    let older = second.stderr.split("`whizbang undo ").nth(1).unwrap().split(' ').next().unwrap();
+    let older = second.stderr.split("whizbang undo ").nth(1).unwrap().get(..36).unwrap();
     assert_eq!(db.checksum_wh_tables().await, before);
     program(&db, &["undo", older, "--actor", "ada"]).run().expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, untouched);
@@ -572,6 +565,7 @@ async fn the_last_change_of_the_same_actor_is_taken_back(db: TestDatabase) {
 }
 
 async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
+    let mut screens = Screens::new();
     let row = db.insert(Row::outbox()).await.to_string();
     db.insert(DeadLetter::outbox().at("-400d").status(4)).await;
     change(&db, &["park", &row]);
@@ -580,12 +574,13 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     assert_eq!(purge.way_back(), ["dlq", "restore", &operation]);
     let before = db.checksum_wh_tables().await;
     let refused = program(&db, &["undo"]).run().expect_status(6);
-    assert!(refused.stderr.contains("'purge' cannot be taken back"), "{}", refused.stderr);
+    screens.add_text("stderr", &refused.stderr);
     assert!(refused.stderr.contains(&format!("dlq restore {operation}")), "{}", refused.stderr);
     assert_eq!(db.checksum_wh_tables().await, before);
 }
 
 async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(Row::outbox()).await.to_string();
     let operation = change(&db, &["park", &id]);
     let undone = undo(&db, &operation, &[]).expect_status(0);
@@ -599,7 +594,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
     assert!(refused.stderr.contains(&format!("dlq restore {purge}")), "{}", refused.stderr);
     let restore = change(&db, &["dlq", "restore", &purge]);
     let refused = undo(&db, &restore, &[]).expect_status(6);
-    assert!(refused.stderr.contains("a purge deletes"), "{}", refused.stderr);
+    screens.add_text("stderr", &refused.stderr);
     db.insert(DeadLetter::outbox()).await;
     let plan = ["dlq", "hold", "--all", "--plan-only", "--reason", "r", "-o", "json"];
     let planned = Whizbang::new(&db).args(plan).run().expect_status(0);
@@ -609,7 +604,7 @@ async fn what_cannot_be_undone_is_refused(db: TestDatabase) {
 }
 
 async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestDatabase) {
-    let told = "its event stays in the event store";
+    let mut screens = Screens::per_era();
     let plan = |operation: &str| {
         let plan = ["undo", operation, "--dry-run", "--reason", "r"];
         Whizbang::new(&db).args(plan).run().expect_status(0).stderr
@@ -621,18 +616,19 @@ async fn an_event_that_the_service_added_stays_and_that_is_reported(db: TestData
     db.insert(Row::stored_event(stream, 1).id(stored).at("-2h")).await;
     let kept = db.insert(event().source(stored).reason(5)).await.to_string();
     let operation = change(&db, &[&["replay", &kept], &SURROUNDINGS[..]].concat());
-    assert!(!plan(&operation).contains(told), "it was there before");
+    screens.add_text("an event that was there before", plan(&operation));
     undo(&db, &operation, &[]).expect_status(0);
     let events = "SELECT count(*) FROM wh_event_store";
     for (words, count) in [(&["replay", &replayed][..], 2), (&["dlq", "edit", &edited, "--body", "-"], 3)] {
         let operation = change_with(&db, &[words, &SURROUNDINGS[..]].concat(), BODY);
-        assert!(plan(&operation).contains(told), "{words:?}");
+        screens.add_text(&words.join(" "), plan(&operation));
         undo(&db, &operation, &[]).expect_status(0);
         assert_eq!(db.scalar::<i64>(events).await, count, "{words:?}");
     }
 }
 
 async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     for (version, later) in [(1, true), (3, false)] {
         let (stream, event, last) = (Uuid::now_v7(), Uuid::now_v7(), Uuid::now_v7());
         db.insert(Row::stored_event(stream, version).id(event)).await;
@@ -641,7 +637,6 @@ async fn a_projection_that_was_told_to_rewind_does_so_and_that_is_reported(db: T
         let letter = db.insert(DeadLetter::perspective().stream(stream).event(event)).await.to_string();
         let operation = change(&db, &[&["replay", &letter], &SURROUNDINGS[..]].concat());
         let undone = undo(&db, &operation, &[]).expect_status(0).json();
-        let told = undone["summary"]["warnings"].to_string().contains("rewinds to its event all the same");
-        assert_eq!(told, later, "{undone}");
+        screens.add_text(&format!("the cursor is past the event: {later}"), &undone["summary"]["warnings"]);
     }
 }

@@ -10,6 +10,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::terminal::Terminal;
 
 on_every_era!(samples_show_totals_arrivals_and_departures);
@@ -66,11 +67,11 @@ async fn samples_show_totals_arrivals_and_departures(db: TestDatabase) {
 
 #[tokio::test]
 async fn without_a_terminal_watch_can_only_print_samples() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let refused = Whizbang::new(&db).args(["watch"]).run().expect_status(2);
-    assert!(refused.stderr.contains("a live screen needs a terminal"), "{}", refused.stderr);
-    assert!(refused.stderr.contains("-o ndjson"), "{}", refused.stderr);
     assert_eq!(refused.stdout, "");
+    screens.add(&refused);
     for args in [&["-o", "json"][..], &["-o", "ndjson", "--every", "1ms"], &["--all-schemas", "-o", "ndjson"]]
     {
         Whizbang::new(&db).args(["watch"]).args(args.iter().copied()).run().expect_status(2);

@@ -1,6 +1,7 @@
 //! One test for each way that a saga can fail or be reconciled.
 
 use super::*;
+use crate::support::screens::Screens;
 
 /// The verdict on an error text.
 fn verdict(text: &str, more: &[&str]) -> Value {
@@ -41,12 +42,13 @@ async fn a_partial_completion_is_compensated_by_policy() {
 
 #[tokio::test]
 async fn a_compensation_failure_is_recorded_as_such_and_pages() {
+    let mut screens = Screens::new();
     let (db, _) = paid("PAID").await;
     let folder = tempfile::tempdir().unwrap();
     let config = config("settle = \"1ms\"\nrepair = \"compensate\"", &script(folder.path(), "exit 1"));
     reconcile(&db, &config, APPLY).expect_status(1);
     let check = Whizbang::new(&db).config(&config).args(["check", "compensation-failed"]).run();
-    assert!(check.expect_status(2).stdout.contains("1 compensation failed"));
+    screens.add(&check.expect_status(2));
 }
 
 #[tokio::test]
@@ -91,11 +93,12 @@ async fn a_lease_skew_is_refused_by_the_version() {
 
 #[tokio::test]
 async fn a_zombie_is_swept() {
+    let mut screens = Screens::new();
     let (db, id) = paid("RUNNING").await;
     checkout(2, "RUNNING").insert(&db).await;
     let output = reconcile(&db, &by_policy("human"), &[]).expect_status(0);
     assert_eq!((rows(&output).len(), &rows(&output)[0]["saga_id"]), (1, &json!(id)));
-    assert!(rows(&output)[0]["wrong"][0].as_str().unwrap().starts_with("past its deadline for"));
+    screens.add_text("wrong", &rows(&output)[0]["wrong"]);
 }
 
 #[tokio::test]

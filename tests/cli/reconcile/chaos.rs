@@ -6,6 +6,7 @@ use nix::sys::signal::Signal;
 
 use super::*;
 use crate::saga::repair::{begun, killed_while_it_holds};
+use crate::support::screens::Screens;
 
 /// Every saga is at its end, or its compensation failed and somebody is told.
 async fn all_is_settled(db: &TestDatabase) {
@@ -77,6 +78,7 @@ async fn a_saga_that_lost_its_completion_event_is_completed_only_if_the_probes_c
 
 #[tokio::test]
 async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
+    let mut screens = Screens::new();
     let (db, id) = paid("COMPENSATING").await;
     let output = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
     assert_eq!(rows(&output)[0]["repair"], "record");
@@ -85,7 +87,7 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
     all_is_settled(&db).await;
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM refunds").await, 0);
     let check = Whizbang::new(&db).config(&by_policy("compensate")).args(["check", "compensation-failed"]);
-    assert!(check.run().expect_status(2).stdout.contains("1 compensation failed"));
+    screens.add(&check.run().expect_status(2));
     // It comes after all; a person has that confirmed.
     db.execute("DELETE FROM captures; UPDATE checkouts SET state = 'FAILED'").await;
     let args = ["saga", "compensate", &id, "--reason", "r", "--yes"];
@@ -95,13 +97,13 @@ async fn a_delayed_compensation_fails_with_a_finding_and_is_not_repeated() {
 
 #[tokio::test]
 async fn messages_held_by_a_killed_reconciler_are_released_if_the_saga_moves_again() {
+    let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     let message = killed_while_it_holds(&db, &id, &[]).await;
     // It moves again, within a new deadline.
     db.execute("UPDATE checkouts SET started_at = now(), updated_at = now()").await;
     let proposed = reconcile(&db, &by_policy("compensate"), &[]).expect_status(0);
-    let message_of = |output: &Output| rows(output)[0]["message"].as_str().unwrap().to_owned();
-    assert!(message_of(&proposed).contains("cut off before its effect"), "{}", proposed.stdout);
+    screens.add_text("message", &rows(&proposed)[0]["message"]);
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(3);
     let back = format!("SELECT count(*) FROM wh_outbox WHERE message_id = '{message}'");
     assert_eq!(db.scalar::<i64>(&back).await, 1);

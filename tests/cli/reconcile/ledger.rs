@@ -1,6 +1,7 @@
 //! The saga log against a provider's report.
 
 use super::*;
+use crate::support::screens::Screens;
 
 fn compared(db: &TestDatabase, csv: impl AsRef<[u8]>, more: &[&str]) -> Output {
     let program = Whizbang::new(db).config(&by_policy("compensate"));
@@ -70,6 +71,7 @@ async fn a_report_reads_the_same_in_every_form_that_spreadsheets_save_it_in() {
 
 #[tokio::test]
 async fn an_empty_or_ambiguous_report_changes_no_finding() {
+    let mut screens = Screens::new();
     let (db, id) = paid("COMPLETED").await;
     let other = captured(&db, 2, "COMPLETED").await;
     let good = format!("saga_id,amount\n{id},12.50\n{other},13\n");
@@ -77,27 +79,23 @@ async fn an_empty_or_ambiguous_report_changes_no_finding() {
     let findings = "SELECT string_agg(concat_ws(' ', invariant, saga_id, state, last_seen_at), ',' ORDER BY saga_id) FROM whizbang_operator.findings";
     let before: String = db.scalar(findings).await;
     let now = ["--as-of", "now"];
-    let cases: [(String, &[&str], &str); 12] = [
-        ("order,amount\n1,5\n".to_owned(), &now, "captures.csv, line 1: the heading has no column saga_id"),
-        (format!("saga_id,amount\n{id},much\n"), &now, "captures.csv, line 2, column amount: 'much'"),
-        ("saga_id,amount\n,5\n".to_owned(), &now, "line 2, column saga_id: it names no saga"),
-        (format!("saga_id,amount\n{id},1.228\n"), &now, "--decimal"),
-        (format!("saga_id,amount\n{id},12.5\n{other},12,5\n"), &now, "line 3: it has 3 fields"),
-        (
-            format!("saga_id;amount\n{id};12.5\n{other};12,5\n"),
-            &now,
-            "line 3, column amount: it has a decimal comma",
-        ),
-        (format!("{good}Total,25.50\n"), &now, "line 4 is a sum and no payment"),
-        ("saga_id,amount\n9,5\n".to_owned(), &now, "none of its payments"),
-        ("saga_id,amount\n".to_owned(), &now, "no payment"),
-        (String::new(), &now, "empty"),
-        (good.clone(), &["--as-of", "+2h"], "in the future"),
-        (good.clone(), &[], "--as-of"),
+    let cases: [(String, &[&str]); 12] = [
+        ("order,amount\n1,5\n".to_owned(), &now),
+        (format!("saga_id,amount\n{id},much\n"), &now),
+        ("saga_id,amount\n,5\n".to_owned(), &now),
+        (format!("saga_id,amount\n{id},1.228\n"), &now),
+        (format!("saga_id,amount\n{id},12.5\n{other},12,5\n"), &now),
+        (format!("saga_id;amount\n{id};12.5\n{other};12,5\n"), &now),
+        (format!("{good}Total,25.50\n"), &now),
+        ("saga_id,amount\n9,5\n".to_owned(), &now),
+        ("saga_id,amount\n".to_owned(), &now),
+        (String::new(), &now),
+        (good.clone(), &["--as-of", "+2h"]),
+        (good.clone(), &[]),
     ];
-    for (csv, more, told) in cases {
-        let refused = compared(&db, &csv, more).expect_status(2);
-        assert!(refused.stderr.contains(told), "{csv}: {}", refused.stderr);
+    for (csv, more) in cases {
+        screens.add_text("captures.csv", &csv);
+        screens.add(&compared(&db, &csv, more).expect_status(2));
     }
     assert_eq!(db.scalar::<String>(findings).await, before);
 }

@@ -10,6 +10,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_era_e!(
@@ -111,23 +112,25 @@ async fn a_projection_item_comes_back_and_runs(db: TestDatabase) {
 }
 
 async fn a_replay_that_needs_the_service_is_refused_without_a_live_instance(db: TestDatabase) {
+    let mut screens = Screens::new();
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
         // Other messages of a known type tell what it is.
         let letter = db.insert(letter.message_type("Shop.Unheard, Shop")).await;
         let before = db.checksum_wh_tables().await;
         let item = refused(&db, letter, &["--allow-lossy", OUT_OF_ORDER], "service-only");
-        assert!(item["message"].as_str().unwrap().contains("no instance"), "{item}");
+        screens.add_text("message", &item["message"]);
         assert_eq!(db.checksum_wh_tables().await, before);
     }
 }
 
 async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let mut worker = Worker::start(&db).await;
     for letter in [DeadLetter::inbox(), DeadLetter::broker()] {
         // The one recovery that the service's policy has for it is used up.
         let letter = db.insert(letter.column("recovery_attempts", 1)).await;
         let before = dead_letter(&db, letter).await;
-        let hand_over = || {
+        let mut hand_over = || {
             let output = replay(&db, letter, &[]).expect_status(0).json();
             let (item, summary) = (&output["data"][0], &output["summary"]);
             assert_eq!(
@@ -136,8 +139,8 @@ async fn an_inbox_message_is_handed_to_the_service(db: TestDatabase) {
                 "{item}"
             );
             assert_eq!((&summary["pending"], &summary["done"]), (&json!(1), &json!(0)));
-            let warnings = item["warnings"].to_string();
-            assert!(warnings.contains("within 10m") && warnings.contains("behind what waits"), "{item}");
+            assert!(item["warnings"].to_string().contains("10m"), "{item}");
+            screens.add_text("warnings", &item["warnings"]);
             summary["operation_id"].as_str().unwrap().to_owned()
         };
         change(&db, &["undo", &hand_over()]).expect_status(0);
@@ -360,13 +363,16 @@ async fn the_service_is_asked_only_for_what_it_supports(db: TestDatabase) {
 }
 
 async fn a_parked_message_comes_back_parked_and_that_is_reported(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let message = db.insert(Row::outbox().parked()).await;
     let words = ["promote", "--generation", "1", "--let-service-recover", &message.to_string()];
     let output = change(&db, &words).expect_status(0);
-    assert!(output.stdout.contains("puts it back parked"), "{}", output.stdout);
+    screens.add_text("message", &output.json()["data"][0]["message"]);
+    screens.add_text("warnings", &output.json()["data"][0]["warnings"]);
     let letter = output.json()["data"][0]["dead_letter_id"].as_str().unwrap().to_owned();
     let output = change(&db, &["dlq", "retry-by-service", &letter]).expect_status(0);
-    assert!(output.stdout.contains("comes back parked"), "{}", output.stdout);
+    screens.add_text("message", &output.json()["data"][0]["message"]);
+    screens.add_text("warnings", &output.json()["data"][0]["warnings"]);
     let mut worker = Worker::start(&db).await;
     worker.recover_due(10).await;
     assert!(db.scalar::<bool>("SELECT scheduled_for = 'infinity' FROM wh_outbox").await);

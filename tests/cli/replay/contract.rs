@@ -6,6 +6,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era_and_e};
 use uuid::Uuid;
 
@@ -135,13 +136,14 @@ async fn a_broker_message_equals_a_recovered_one(db: TestDatabase) {
 }
 
 async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let message = Uuid::now_v7();
     let (other, id) = twins(&db, DeadLetter::inbox().source(message)).await;
     for db in [&db, &other] {
         db.insert(Row::deduplication(message, 3)).await;
     }
     let item = done(&db, id, &[]);
-    assert!(item["warnings"].to_string().contains("seen 3 times"), "{item}");
+    screens.add_text("warnings", &item["warnings"]);
     recover(&other, id).await;
     let ours = row(&db, "wh_message_deduplication", "message_id", message).await;
     let theirs = row(&other, "wh_message_deduplication", "message_id", message).await;
@@ -151,6 +153,6 @@ async fn redeliveries_are_counted_where_recovery_counts_them(db: TestDatabase) {
     let message: Uuid = serde_json::from_value(dead_letter(&db, again).await["source_id"].clone()).unwrap();
     db.insert(Row::deduplication(message, 9)).await;
     let item = done(&db, again, &["--reset-observations"]);
-    assert!(!item["warnings"].to_string().contains("seen 9 times"), "{item}");
+    screens.add_text("warnings", &item["warnings"]);
     assert_eq!(row(&db, "wh_message_deduplication", "message_id", message).await["observation_count"], 0);
 }

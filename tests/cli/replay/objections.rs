@@ -10,6 +10,7 @@ use crate::support::data::{DeadLetter, GENERATION, MESSAGE_TYPE, PERSPECTIVE, Wo
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era_and_e};
 
@@ -46,6 +47,12 @@ on_every_era_and_e!(
     another_services_dead_letter_is_refused,
     an_unknown_owner_needs_assume_own_among_several_services,
 );
+// Later the service alone puts inbox messages back.
+on_eras!(
+    [era_b B, era_c C, era_d D] always:
+    a_message_that_only_another_service_received_is_refused,
+    a_message_that_this_service_received_is_its_own,
+);
 on_eras!([era_c C, era_d D, era_e E, era_e_plus EPlus] a_copy_elsewhere_is_named);
 
 async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
@@ -66,6 +73,7 @@ async fn a_message_dead_in_several_tables_needs_table(db: TestDatabase) {
 }
 
 async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatabase) {
+    let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let older = db.insert(DeadLetter::alone().source(message).at("-2h").generation("1.0")).await;
     let newer = db.insert(DeadLetter::alone().source(message).at("-1h")).await;
@@ -80,8 +88,9 @@ async fn older_incarnations_are_superseded_in_the_same_transaction(db: TestDatab
         (json!(4), json!(3))
     );
     // As every other decision writes it: when, who, what, why.
-    let note = format!("Z ada: give-up: superseded by the replay of {newer}: the cause is mended [INC-7]");
-    assert!(older["operator_notes"].as_str().unwrap().ends_with(&note), "{older}");
+    let notes = older["operator_notes"].as_str().unwrap();
+    assert!(notes.contains(&newer.to_string()), "{notes}");
+    screens.add_text("notes", notes);
 }
 
 async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
@@ -101,11 +110,11 @@ async fn only_an_incarnation_that_was_given_up_needs_no_flag(db: TestDatabase) {
             done(&db, message, &["--supersede-older"])
         } else {
             let item = done(&db, message, &[]);
-            assert!(item["warnings"].to_string().contains(&format!("{older} (outbox,")), "{item}");
+            assert!(item["warnings"].to_string().contains(&older.to_string()), "{item}");
             item
         };
-        let told = item["message"].as_str().unwrap().contains("1 other dead letter of it is given up");
-        assert_eq!(told, comes_back, "{item}");
+        let superseded = item["after"]["superseded"][0]["dead_letter_id"] == json!(older);
+        assert_eq!(superseded, comes_back, "{item}");
         let after = dead_letter(&db, older).await["recovery_status"].clone();
         assert_eq!(after, if comes_back { 4 } else { status }, "{item}");
     }
@@ -220,23 +229,25 @@ async fn a_held_dead_letter_needs_no_flag(db: TestDatabase) {
 }
 
 async fn a_replay_says_who_holds_a_dead_letter_and_why(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let id = db.insert(DeadLetter::alone()).await.to_string();
     let hold = ["dlq", "hold", &id, "--actor", "ann", "--reason", "the fix is not out", "--yes"];
     Whizbang::new(&db).args(hold).run().expect_status(0);
     let replay = |what: &[&str]| {
         let output = Whizbang::new(&db).args(["replay", "--dry-run"]).args(what).run().expect_status(0);
-        let told = output.stdout + &output.stderr;
-        assert!(told.contains("ann has held it since") && told.contains("the fix is not out"), "{told}");
-        told
+        let told = format!("{}{}", output.stdout, output.stderr);
+        assert!(told.contains("ann") && told.contains("the fix is not out"), "{told}");
+        output
     };
     // Naming the message or selecting held letters shows intent.
     for named in [&[&*id][..], &["--status", "held"], &["--all", "--override-disposition"]] {
-        assert!(replay(named).contains("1 would be replayed"));
+        screens.add(&replay(named));
     }
-    assert!(replay(&["--all"]).contains("1 skipped"));
+    screens.add(&replay(&["--all"]));
 }
 
 async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let letter = db.insert(DeadLetter::alone()).await;
     done(&db, letter, &[]);
     if db.era() >= Era::E {
@@ -244,11 +255,11 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
         db.execute("SELECT complete_outbox_published(array_agg(message_id)) FROM wh_outbox").await;
     } else {
         let item = refused(&db, letter, &[], "recovered");
-        assert!(item["message"].as_str().unwrap().contains("is in the outbox now"), "{item}");
+        screens.add_text("message", &item["message"]);
         db.execute("DELETE FROM wh_outbox").await;
     }
     let item = refused(&db, letter, &[], "recovered");
-    assert!(item["message"].as_str().unwrap().contains("no longer in the outbox"), "{item}");
+    screens.add_text("message", &item["message"]);
 }
 
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
@@ -340,10 +351,10 @@ async fn another_services_dead_letter_is_refused(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone().column("dead_lettered_by", json!(mover))).await;
     let item = refused(&db, letter, &["--assume-own"], "foreign");
     assert!(item["message"].as_str().unwrap().contains("billing"), "{item}");
-    if db.era() >= Era::E {
-        return; // What arrived goes back by the service alone.
-    }
-    // A message that only the other service has ever seen.
+}
+
+async fn a_message_that_only_another_service_received_is_refused(db: TestDatabase) {
+    second_service(&db).await;
     let message = Uuid::now_v7();
     db.insert(Row::deduplication(message, 1)).await;
     db.execute(
@@ -364,9 +375,10 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
     let instance = db.insert(Row::gone_instance()).await;
     let letter = db.insert(DeadLetter::alone().column("dead_lettered_by", json!(instance))).await;
     assert_eq!(done(&db, letter, &[])["after"]["owner"], "own");
-    if db.era() >= Era::E {
-        return; // What arrived goes back by the service alone.
-    }
+}
+
+async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
+    second_service(&db).await;
     let message = Uuid::now_v7();
     db.insert(Row::deduplication(message, 1)).await;
     let letter = db.insert(DeadLetter::inbox().source(message)).await;
@@ -374,10 +386,11 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
 }
 
 async fn a_copy_elsewhere_is_named(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let letter = db.insert(DeadLetter::alone()).await;
     db.execute("CREATE TABLE public.wh_dead_letters AS SELECT * FROM orders_svc.wh_dead_letters").await;
     let item = done(&db, letter, &[]);
-    assert!(item["warnings"].to_string().contains("unrecovered in public"), "{item}");
+    screens.add_text("warnings", &item["warnings"]);
     let copy: bool = db.scalar("SELECT recovered_at IS NULL FROM public.wh_dead_letters").await;
     assert!(copy, "the copy is left alone");
 }
@@ -400,6 +413,7 @@ async fn another_services_incarnation_is_never_superseded(db: TestDatabase) {
 }
 
 async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let message = Uuid::now_v7();
     let text = "System.InvalidOperationException: no stock\n   at Shop.Orders.Reserve()";
     let dead = || DeadLetter::alone().source(message).error(text);
@@ -407,7 +421,7 @@ async fn a_message_that_died_again_needs_the_again_flag(db: TestDatabase) {
     let first = db.insert(recovered).await;
     let letter = db.insert(dead()).await;
     let item = refused(&db, letter, &[], "died-again");
-    assert!(item["message"].as_str().unwrap().contains("2 times"), "{item}");
+    screens.add_text("message", &item["message"]);
     // Another generation, another signature, a higher bound: no objection from this rule.
     for change in ["generation = 'next'", "error_text = 'System.TimeoutException: late'"] {
         db.execute(&format!("UPDATE wh_dead_letters SET {change} WHERE dead_letter_id = '{first}'")).await;
@@ -478,18 +492,19 @@ async fn one_message_named_twice_goes_in_once(db: TestDatabase) {
 }
 
 async fn an_event_that_is_not_stamped_is_reported(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event).column("commit_sequence", json!(null))).await;
     let letter = db.insert(DeadLetter::perspective().stream(stream).event(event)).await;
     let item = done(&db, letter, &[OUT_OF_ORDER]);
-    assert!(item["warnings"].to_string().contains("not stamped"), "{item}");
+    screens.add_text("warnings", &item["warnings"]);
 }
 
 async fn a_message_that_is_not_dead_is_told_where_it_is(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(Row::inbox()).await;
     let json = command(&db, &[id], &[]).run().expect_status(6).json();
-    let message = json["data"][0]["message"].as_str().unwrap();
-    assert!(message.contains(&format!("{id} is not dead: it is in the inbox")), "{message}");
+    screens.add_text("message", &json["data"][0]["message"]);
 }
 
 async fn dlq_replay_is_the_same_command(db: TestDatabase) {

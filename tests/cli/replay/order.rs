@@ -10,6 +10,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era_and_e!(
     a_later_version_that_no_longer_waits_ran,
@@ -30,11 +31,12 @@ async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
 }
 
 async fn a_later_version_that_no_longer_waits_ran(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let ([first, second], stream) = (ids(), Uuid::now_v7());
     let letter = dead_event(&db, first, stream).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     let item = refused(&db, letter, &[], "out-of-order");
-    assert!(item["message"].as_str().unwrap().contains("the event store has a later version"), "{item}");
+    screens.add_text("message", &item["message"]);
     assert_eq!(done(&db, letter, &[OUT_OF_ORDER])["after"]["later_ran"], "yes");
 }
 
@@ -58,13 +60,14 @@ async fn a_later_row_that_is_leased_runs_now(db: TestDatabase) {
 }
 
 async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let ([first, second], stream) = (ids(), Uuid::now_v7());
     let letter = dead_event(&db, first, stream).await;
     let instance = db.insert(Row::gone_instance()).await;
     db.insert(Row::stored_event(stream, 2).id(second)).await;
     db.insert(Row::outbox().id(second).stream(stream).leased_by(instance, "5m")).await;
     let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
-    assert!(item["message"].as_str().unwrap().contains("not known to live"), "{item}");
+    screens.add_text("message", &item["message"]);
     // The cursor of a projection tells all the same.
     let [first, second, before] = ids();
     let stream = Uuid::now_v7();
@@ -77,6 +80,7 @@ async fn a_later_row_of_a_vanished_instance_may_have_run(db: TestDatabase) {
 }
 
 async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let ([first, second], stream) = (ids(), Uuid::now_v7());
     let letter = dead_event(&db, first, stream).await;
     // A recovered row is not flagged as an event, but the event store has it.
@@ -86,7 +90,7 @@ async fn a_stream_that_carries_more_than_events_leaves_it_unknown(db: TestDataba
     assert!(!dry.stderr.contains(OUT_OF_ORDER), "{}", dry.stderr);
     db.insert(Row::outbox().stream(stream).column("is_event", false)).await;
     let item = refused(&db, letter, &["--allow-lossy"], "order-unknown");
-    assert!(item["message"].as_str().unwrap().contains("carries messages that are no events"), "{item}");
+    screens.add_text("message", &item["message"]);
 }
 
 async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) {
@@ -117,12 +121,13 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
 }
 
 async fn a_cursor_past_the_event_rewinds(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let ([first, second], stream) = (ids(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(first)).await;
     db.insert(Row::cursor(stream, Some(second))).await;
     let letter = db.insert(DeadLetter::perspective().stream(stream).event(first)).await;
     let item = refused(&db, letter, &[], "out-of-order");
-    assert!(item["warnings"].to_string().contains("will rewind"), "{item}");
+    screens.add_text("warnings", &item["warnings"]);
     done(&db, letter, &[OUT_OF_ORDER]);
 }
 

@@ -6,8 +6,8 @@ use uuid::Uuid;
 use super::{OUT_OF_ORDER, command, done, promote, row};
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
-use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era_and_e};
 
@@ -24,7 +24,8 @@ on_every_era_and_e!(
     an_all_zero_stream_counts_as_no_stream,
     extreme_timestamps_do_not_prevent_a_replay,
 );
-on_every_era_and_e!(always: without_a_gap_it_goes_to_the_tail_and_says_so);
+on_eras!([era_b B, era_c C, era_e_plus EPlus] always: without_a_gap_it_goes_to_the_tail_and_says_so);
+on_eras!([era_d D, era_e E] always: without_a_gap_its_id_places_it_among_rows_of_the_same_time);
 on_eras!([era_c C, era_d D, era_e E, era_e_plus EPlus] rows_that_wait_for_coalescing_are_neighbours);
 
 /// Ids in the order of time, a millisecond apart at least.
@@ -115,32 +116,40 @@ async fn it_never_jumps_over_a_predecessor_in_back_off(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 }
 
-async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
+/// Replays the second of three messages whose neighbours are a microsecond apart. Returns the item, the replayed
+/// message and its successor.
+async fn replay_without_a_gap(db: &TestDatabase) -> (serde_json::Value, Uuid, Uuid) {
     let [first, second, third] = ids();
     let stream = Uuid::now_v7();
     let time = "2026-01-05T10:00:00.000001Z";
     db.insert(Row::outbox().id(first).stream(stream).at("2026-01-05T10:00:00.000000Z")).await;
     db.insert(Row::outbox().id(third).stream(stream).at(time)).await;
     let letter = db.insert(DeadLetter::outbox().source(second).stream(stream)).await;
-    let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
-    if db.era() == Era::D || db.era() == Era::E {
-        // Rows of one time are taken in the order of their ids.
-        assert_eq!((&item["after"]["placed"], apart(&db, second, third).await), (&json!("between"), 0));
-        return;
-    }
+    (done(db, letter, &[OUT_OF_ORDER, "--allow-lossy"]), second, third)
+}
+
+async fn without_a_gap_its_id_places_it_among_rows_of_the_same_time(db: TestDatabase) {
+    let (item, second, third) = replay_without_a_gap(&db).await;
+    assert_eq!((&item["after"]["placed"], apart(&db, second, third).await), (&json!("between"), 0));
+}
+
+async fn without_a_gap_it_goes_to_the_tail_and_says_so(db: TestDatabase) {
+    let mut screens = Screens::per_era();
+    let (item, second, third) = replay_without_a_gap(&db).await;
     assert_eq!(item["after"]["placed"], "tail");
-    assert!(item["warnings"].to_string().contains("no gap"), "{item}");
+    screens.add_text("warnings", &item["warnings"]);
     assert!(apart(&db, third, second).await > 0);
 }
 
 async fn an_id_that_tells_no_order_goes_to_the_tail_and_says_so(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let stream = Uuid::now_v7();
     let waiting = db.insert(Row::outbox().stream(stream).at("-5m")).await;
     let random = Uuid::from_u128(0x0000_0000_0000_4000_8000_0000_0000_0000 | Uuid::now_v7().as_u128() >> 70);
     let letter = db.insert(DeadLetter::outbox().source(random).stream(stream)).await;
     let item = done(&db, letter, &[OUT_OF_ORDER, "--allow-lossy"]);
     assert_eq!(item["after"]["placed"], "tail");
-    assert!(item["warnings"].to_string().contains("tell no order"), "{item}");
+    screens.add_text("warnings", &item["warnings"]);
     assert!(apart(&db, waiting, random).await > 0);
 }
 

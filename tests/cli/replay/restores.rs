@@ -10,6 +10,7 @@ use crate::support::data::{DeadLetter, MESSAGE_TYPE, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era_and_e};
 
 on_every_era_and_e!(
@@ -125,27 +126,26 @@ async fn a_schedule_and_a_coalesce_group_do_not_come_back(db: TestDatabase) {
 }
 
 async fn what_kept_a_promoted_row_from_running_is_reported_before_it_runs(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let mut kept = Vec::new();
     for table in WorkTable::replayed(db.era()) {
         let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
         db.insert(Row::stored_event(stream, 1).id(event)).await;
         let row = || table.row().id(Uuid::now_v7()).stream(stream).event(event);
-        kept.push((row().parked(), "it is parked", "it was parked"));
+        kept.push(row().parked());
         if table != WorkTable::Perspective {
-            kept.push((row().scheduled_in("2h"), "it waits until", "it waited until"));
+            kept.push(row().scheduled_in("2h"));
         }
     }
     if db.era() != Era::B {
-        let row = Row::outbox().column("coalesce_group", "burst");
-        kept.push((row, "it waits on purpose to be grouped", "it waited to be grouped"));
+        kept.push(Row::outbox().column("coalesce_group", "burst"));
     }
-    for (row, now, then) in kept {
+    for row in kept {
         let id = db.insert(row).await;
         let words = ["promote", "--reason", "test", "--yes", "--generation", "1.0.0", "-o", "json"];
         let output = Whizbang::new(&db).args(words).args([id.to_string()]).run().expect_status(0).json();
-        assert!(output["data"][0]["warnings"].to_string().contains(now), "{output}");
-        let warnings = done(&db, id, &[OUT_OF_ORDER])["warnings"].to_string();
-        assert!(warnings.contains(then) && warnings.contains("can run at once"), "{warnings}");
+        screens.add_text("promote", &output["data"][0]["warnings"]);
+        screens.add_text("replay", &done(&db, id, &[OUT_OF_ORDER])["warnings"]);
     }
 }
 
@@ -190,6 +190,7 @@ async fn json_null_and_sql_null_stay_distinct(db: TestDatabase) {
 }
 
 async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let (message, stream) = (Uuid::now_v7(), Uuid::now_v7());
     let event = Row::stored_event(stream, 1).id(message).scope(json!({"t": "acme", "u": "u-7001"}));
     let whole = json!({"p": {"from": "the store"}, "h": []});
@@ -198,7 +199,7 @@ async fn the_event_store_restores_scope_flags_and_a_missing_body(db: TestDatabas
     let letter = db.insert(letter.column("envelope", json!({"metadata": {"hops": 2}}))).await;
     let item = done(&db, letter, &[]);
     assert_eq!(item["after"]["restored_from"], "event-store");
-    assert!(item["warnings"].to_string().contains("the body comes from the event store"), "{item}");
+    screens.add_text("warnings", &item["warnings"]);
     let after = row(&db, "wh_outbox", "message_id", message).await;
     assert_eq!(after["scope"], json!({"t": "acme", "u": "u-7001"}));
     assert_eq!((after["flags"].clone(), after["is_event"].clone()), (json!(9), json!(true)));
@@ -242,12 +243,13 @@ async fn what_the_envelope_tells_is_not_lost(db: TestDatabase) {
 }
 
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let letter = |name: &str| DeadLetter::inbox().source(Uuid::now_v7()).message_type(name);
     let (event, unknown) =
         (db.insert(letter(MESSAGE_TYPE)).await, db.insert(letter("Shop.Ship, Shop")).await);
     let replayed = done(&db, event, &[]);
     assert_eq!(replayed["after"]["inferred"], json!(["is_event"]));
-    assert!(replayed["warnings"].to_string().contains("assuming that it is"), "{replayed}");
+    screens.add_text("warnings", &replayed["warnings"]);
     refused(&db, unknown, &[], "kind-lost");
     let lost = done(&db, unknown, &["--allow-lossy"])["lost"].to_string();
     assert!(lost.contains("is_event"), "{lost}");

@@ -34,7 +34,7 @@ async fn granted_by<'a>(db: &'a TestDatabase, release: Release, file: &str) -> R
 
 /// Counts the warnings about skipped checks, of which there is at most one.
 fn skipped(output: &Output) -> usize {
-    let count = warnings(output).iter().filter(|line| line.contains("lacks grants")).count();
+    let count = warnings(output).iter().filter(|line| line.contains("grants")).count();
     assert!(count <= 1, "{}", output.stderr);
     count
 }

@@ -6,6 +6,7 @@ use super::repair::{by_sql, paid};
 use crate::migrate::{migrate, psql};
 use crate::support::command::{Output, Whizbang};
 use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
 
 fn run(db: &TestDatabase, url: &str, args: &[&str]) -> Output {
     let program = Whizbang::new(db).env("WHIZBANG_DATABASE_URL", url).config(&by_sql());
@@ -56,6 +57,7 @@ async fn nobody_completes_a_saga_alone() {
 
 #[tokio::test]
 async fn an_approval_covers_only_the_saga_version_that_was_planned() {
+    let mut screens = Screens::new();
     let (db, id) = paid("WAITING").await;
     let operation = planned(&db, &id).await;
     let other = second_person(&db).await;
@@ -63,7 +65,7 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     db.execute("UPDATE checkouts SET version = 9").await;
     let apply = ["operation", "apply", &operation, "--yes"];
     let output = run(&db, &db.operator_url(), &apply).expect_status(6);
-    assert!(output.stderr.contains("it has version 9, not 3"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     // Nothing was started, so the approval is still valid.
     db.execute("UPDATE checkouts SET version = 3").await;
     run(&db, &db.operator_url(), &apply).expect_status(0);
@@ -72,15 +74,16 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
 
 #[tokio::test]
 async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
+    let mut screens = Screens::new();
     let (db, id) = paid("WAITING").await;
-    for (change, why) in [
-        ("INSERT INTO captures SELECT * FROM captures", "repeated"),
-        ("DELETE FROM captures", "not-durable"),
-        ("UPDATE checkouts SET state = 'FAILED'", "at its end already"),
+    for change in [
+        "INSERT INTO captures SELECT * FROM captures",
+        "DELETE FROM captures",
+        "UPDATE checkouts SET state = 'FAILED'",
     ] {
         db.execute(change).await;
         let output = run(&db, &db.operator_url(), &["saga", "complete", &id, "--yes"]).expect_status(6);
-        assert!(output.stderr.contains(why), "{}", output.stderr);
+        screens.add_text("stderr", &output.stderr);
     }
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
 }
@@ -117,12 +120,13 @@ async fn refunds(db: &TestDatabase) -> i64 {
 
 #[tokio::test]
 async fn a_job_that_may_not_repair_alone_does_nothing_that_it_could_not_record() {
+    let mut screens = Screens::new();
     let (db, _) = paid("PAID").await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('reconcile', 0)").await;
     let config = by_sql().replace("messages = ", "repair = \"compensate\"\nmessages = ");
     let program = Whizbang::new(&db).config(&config);
     let output = program.args(["reconcile", "checkout", "--apply", "--reason", "r", "-o", "json"]).run();
     let row = output.expect_status(3).json()["data"][0].clone();
-    assert!(row["message"].as_str().unwrap().contains("a second person"), "{row}");
+    screens.add_text("message", &row["message"]);
     assert_eq!((state(&db).await.as_str(), refunds(&db).await), ("PAID", 0));
 }

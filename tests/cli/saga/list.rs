@@ -5,6 +5,7 @@ use serde_json::{Value, json};
 use super::{CONFIG, checkout, checkout_id, database, rows, saga, saga_with};
 use crate::support::command::Whizbang;
 use crate::support::row::time;
+use crate::support::screens::Screens;
 
 fn ids(rows: &[Value]) -> Vec<String> {
     rows.iter().map(|row| row["saga_id"].as_str().unwrap().to_owned()).collect()
@@ -84,6 +85,7 @@ async fn states_and_standings_narrow_the_list() {
 
 #[tokio::test]
 async fn a_value_that_cannot_be_read_is_reported_and_hides_no_saga() {
+    let mut screens = Screens::new();
     let db = database().await;
     let config = r#"
 [saga.odd]
@@ -92,25 +94,23 @@ query = "SELECT 1 AS saga_id, 'soon' AS deadline, '2026-11-30 12:00'::timestamp 
     let output = saga_with(&db, config, &["list", "-o", "json"]).expect_status(0);
     let listed = rows(&output);
     assert_eq!((&listed[0]["saga_id"], &listed[0]["standing"]), (&json!("1"), &json!("unknown")));
-    let odd = listed[0]["odd"].to_string();
-    for part in ["deadline 'soon'", "started_at '2026-11-30T12:00:00' has no offset", "amount 'a lot'"] {
-        assert!(odd.contains(part), "{odd}");
-    }
-    assert!(output.stderr.contains("1 of the sagas"), "{}", output.stderr);
+    screens.add_text("odd", &listed[0]["odd"]);
+    screens.add_text("stderr", &output.stderr);
 }
 
 #[tokio::test]
 async fn a_failing_query_does_not_hide_the_other_sagas() {
+    let mut screens = Screens::new();
     let db = database().await;
     checkout(1, "PAID").insert(&db).await;
     let config = format!("{CONFIG}\n[saga.broken]\nquery = 'SELECT id AS saga_id FROM gone'\n");
     let output = saga_with(&db, &config, &["list", "-o", "json"]).expect_status(3);
     assert_eq!(ids(&rows(&output)), [checkout_id(1)]);
-    assert!(output.stderr.contains("could not read the sagas of broken"), "{}", output.stderr);
+    assert!(output.stderr.contains("broken"), "{}", output.stderr);
     let alone = saga_with(&db, &config, &["list", "--saga", "broken"]);
     assert!(alone.status != 0 && alone.stderr.contains("gone"), "{alone:#?}");
     let nameless = saga_with(&db, "[saga.a]\nquery = 'SELECT 1 AS id'", &["list"]).expect_status(78);
-    assert!(nameless.stderr.contains("no column saga_id"), "{}", nameless.stderr);
+    screens.add(&nameless);
 }
 
 #[tokio::test]
@@ -134,12 +134,13 @@ async fn a_configured_query_may_read_tables_that_are_named_like_our_shapes() {
 
 #[tokio::test]
 async fn without_a_saga_in_the_configuration_the_error_says_what_to_write() {
+    let mut screens = Screens::new();
     let db = database().await;
     let output = saga_with(&db, "", &["list"]).expect_status(78);
     assert!(output.stderr.contains("[saga.NAME]"), "{}", output.stderr);
     // With a URL given, a broken file is ignored. The sagas are then unknown, which must not be reported as none.
     let output = saga_with(&db, "[saga.a]\nquery = 5", &["list"]).expect_status(78);
-    assert!(output.stderr.contains("saga.a.query is an integer"), "{}", output.stderr);
+    screens.add(&output);
 }
 
 #[tokio::test]

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 
 use super::{CONFIG, checkout, database, rows, saga, saga_with};
 use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
 
 /// Probes with a shell script that takes the id. Only a hanging script should time out, even on a busy machine.
 fn by_script(db: &TestDatabase, script: &str, id: &str) -> (Value, Duration) {
@@ -39,42 +40,51 @@ async fn a_statement_answers_with_one_row() {
 
 #[tokio::test]
 async fn a_statement_that_says_neither_yes_nor_no_is_unknown() {
+    let mut screens = Screens::new();
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;
-    for (sql, why) in [
-        ("SELECT true AS durable WHERE $1 = ''", "no row"),
-        ("SELECT true AS durable FROM generate_series(1, 2) WHERE $1 <> ''", "more than one row"),
-        ("SELECT NULL::boolean AS durable WHERE $1 <> ''", "does not know"),
-        ("SELECT 'yes' AS durable WHERE $1 <> ''", "neither true nor false"),
-        ("SELECT true AS captured WHERE $1 <> ''", "no column durable"),
-        ("SELECT true AS durable FROM pg_sleep(20) WHERE $1 <> ''", "timeout"),
+    for sql in [
+        "SELECT true AS durable WHERE $1 = ''",
+        "SELECT true AS durable FROM generate_series(1, 2) WHERE $1 <> ''",
+        "SELECT NULL::boolean AS durable WHERE $1 <> ''",
+        "SELECT 'yes' AS durable WHERE $1 <> ''",
+        "SELECT true AS captured WHERE $1 <> ''",
+        "SELECT true AS durable FROM pg_sleep(20) WHERE $1 <> ''",
     ] {
-        let config = format!("{CONFIG}[saga.checkout.probes.p]\nsql = \"{sql}\"\ntimeout = '200ms'\n");
+        // Only the sleeping statement should time out, even on a busy machine.
+        let sleeps = sql.contains("pg_sleep");
+        let limit = if sleeps { "200ms" } else { "1m" };
+        let config = format!("{CONFIG}[saga.checkout.probes.p]\nsql = \"{sql}\"\ntimeout = '{limit}'\n");
         let output = saga_with(&db, &config, &["probe", &id, "--probe", "p", "-o", "json"]).expect_status(0);
         let answer = rows(&output).remove(0);
         assert_eq!(answer["answer"], "unknown", "{sql}");
-        assert!(answer["why"].as_str().unwrap().contains(why), "{sql}: {answer}");
+        if sleeps {
+            assert!(answer["why"].as_str().unwrap().contains("timeout"), "{answer}");
+        } else {
+            screens.add_text(sql, &answer["why"]);
+        }
     }
 }
 
 #[tokio::test]
 async fn a_command_answers_with_exit_0_and_json_and_everything_else_is_unknown() {
+    let mut screens = Screens::new();
     let db = database().await;
     let id = checkout(1, "PAID").insert(&db).await;
-    for (script, answer, why) in [
-        ("echo '{\"durable\": true, \"id\": \"'$1'\"}'", "durable", ""),
-        ("echo '{\"durable\": false}'", "not-durable", ""),
-        ("echo '{\"durable\": null}'", "unknown", "does not know"),
-        ("echo '{\"durable\": true}'; exit 1", "unknown", "exit status: 1"),
-        ("echo 'no such host' >&2; exit 2", "unknown", "no such host"),
-        ("echo '{\"durable\": true}'; kill -9 $$", "unknown", "signal"),
-        ("echo durable", "unknown", "did not print JSON"),
-        ("echo '{\"durable\": true}'; sleep 30", "unknown", "did not end within 1s"),
-        ("(sleep 30; true) & echo '{\"durable\": true}'", "unknown", "did not end within 1s"),
+    for (script, answer) in [
+        ("echo '{\"durable\": true, \"id\": \"'$1'\"}'", "durable"),
+        ("echo '{\"durable\": false}'", "not-durable"),
+        ("echo '{\"durable\": null}'", "unknown"),
+        ("echo '{\"durable\": true}'; exit 1", "unknown"),
+        ("echo 'no such host' >&2; exit 2", "unknown"),
+        ("echo '{\"durable\": true}'; kill -9 $$", "unknown"),
+        ("echo durable", "unknown"),
+        ("echo '{\"durable\": true}'; sleep 30", "unknown"),
+        ("(sleep 30; true) & echo '{\"durable\": true}'", "unknown"),
     ] {
         let (row, took) = by_script(&db, script, &id);
         assert_eq!(row["answer"], answer, "{script}: {row}");
-        assert!(row["why"].as_str().unwrap_or_default().contains(why), "{script}: {row}");
+        screens.add_text(script, &row["why"]);
         assert!(took < Duration::from_secs(20), "{script}: {took:?}");
         if script.contains("$1") {
             assert_eq!(row["details"]["id"], json!(id));

@@ -14,6 +14,7 @@ use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(what_is_pending_of_a_saga_is_held_before_it_is_compensated);
 
@@ -129,6 +130,7 @@ async fn a_message_that_is_worked_on_stops_the_repair() {
 
 #[tokio::test]
 async fn held_messages_are_released_if_the_repair_is_not_made() {
+    let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     let stream: Uuid = id.parse().unwrap();
     let row = db.insert(Row::outbox().stream(stream).at("-1h")).await;
@@ -145,7 +147,7 @@ async fn held_messages_are_released_if_the_repair_is_not_made() {
     db.execute(moves).await;
     let output = compensate(&db, &by_sql(), &id, &[]).expect_status(6);
     assert_eq!(code(&output), "moved", "{}", output.stdout);
-    assert!(output.stdout.contains("it has version 4, not 3"), "{}", output.stdout);
+    screens.add_text("message", &rows(&output)[0]["message"]);
     assert_eq!((count(&db, "refunds").await, state_of_repair(&db).await.as_str()), (0, "refused"));
     assert_eq!(count(&db, &format!("wh_outbox WHERE message_id = '{row}'")).await, 1);
     let after = db.checksum_wh_tables().await;
@@ -337,13 +339,13 @@ async fn unknown_or_unconfirmable_sagas_are_not_repaired() {
 
 #[tokio::test]
 async fn a_dry_run_asks_and_changes_nothing() {
+    let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
     let before = db.checksum_wh_tables().await;
     let args = ["compensate", id.as_str(), "--reason", "r", "--dry-run", "-o", "json"];
     let output = saga_with(&db, &by_sql(), &args).expect_status(0);
-    let message = rows(&output)[0]["message"].to_string();
-    assert!(message.contains("payment durable") && message.contains("1 message of it is held"), "{message}");
+    screens.add_text("message", &rows(&output)[0]["message"]);
     assert_eq!(
         (db.checksum_wh_tables().await, count(&db, "whizbang_operator.operations").await),
         (before, 0)
@@ -423,6 +425,7 @@ async fn an_abandoned_repair_releases_its_held_messages() {
 
 #[tokio::test]
 async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
+    let mut screens = Screens::new();
     let (db, id) = paid("PAID").await;
     db.insert(Row::outbox().stream(id.parse().unwrap())).await;
     let program = Whizbang::new(&db).config(&slowly(20.0));
@@ -431,8 +434,9 @@ async fn an_interrupted_repair_does_not_claim_that_nothing_changed() {
     db.until(&format!("SELECT {MAKING}")).await;
     running.signal(Signal::SIGTERM);
     let output = running.wait().expect_status(130);
-    assert!(!output.stderr.contains("nothing was changed"), "{}", output.stderr);
-    assert!(output.stderr.contains("run the same command again"), "{}", output.stderr);
+    let error = output.stderr.lines().skip_while(|line| !line.starts_with("error:")).collect::<Vec<_>>();
+    assert!(!error.is_empty(), "{}", output.stderr);
+    screens.add_text("error", error.join("\n"));
     compensate(&db, &by_sql(), &id, &[]).expect_status(0);
     assert_eq!((count(&db, "refunds").await, count(&db, "wh_outbox").await), (1, 0));
 }

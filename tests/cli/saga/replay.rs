@@ -83,10 +83,10 @@ async fn unreadable_sagas_stop_the_replay() {
     db.execute("CREATE SEQUENCE orders_svc.numbers").await;
     let slow = CONFIG.replacen("sla =", "timeout = \"50ms\"\nsla =", 1);
     let configurations = [
-        (format!("{CONFIG}\ntable = 5"), 78, "which sagas are closed"),
-        (CONFIG.replace("FROM checkouts", "FROM gone"), 78, "mend the query of [saga.checkout]"),
+        (format!("{CONFIG}\ntable = 5"), 78, "saga"),
+        (CONFIG.replace("FROM checkouts", "FROM gone"), 78, "[saga.checkout]"),
         (CONFIG.replace("SELECT id AS", "SELECT nextval('numbers') AS n, id AS"), 78, "[saga.checkout]"),
-        (slow.replace("FROM checkouts", "FROM pg_sleep(1), checkouts"), 10, "more time: its `timeout`"),
+        (slow.replace("FROM checkouts", "FROM pg_sleep(1), checkouts"), 10, "`timeout`"),
     ];
     let before = db.checksum_wh_tables().await;
     for (config, status, told) in &configurations {

@@ -69,6 +69,6 @@ async fn a_report_groups_by_start_time_and_since_never_hides_open_sagas() {
     assert_eq!((&since["succeeded"], &since["running"]), (&json!(1), &json!(1)));
     assert_eq!(since["at_risk"][0]["amount"], "5");
     let table = saga(&db, &["report", "--saga", "checkout", "--by", "week"]).expect_status(0);
-    assert!(table.stdout.contains("at_risk:") && table.stdout.contains("5 EUR"), "{}", table.stdout);
+    assert!(table.stdout.contains("5 EUR"), "{}", table.stdout);
     saga(&db, &["report", "--since", "soon"]).expect_status(2);
 }

@@ -8,6 +8,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 
 on_every_era!(a_saga_and_its_messages_are_one_timeline);
 
@@ -18,6 +19,7 @@ fn timeline(row: &Value) -> Vec<(String, String)> {
 }
 
 async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
+    let mut screens = Screens::new();
     create_tables(&db).await;
     let id = checkout(1, "PAID").times("-3h", "-90m").insert(&db).await;
     let stream = id.parse().unwrap();
@@ -39,22 +41,21 @@ async fn a_saga_and_its_messages_are_one_timeline(db: TestDatabase) {
     assert_eq!((&entries[5]["message_id"], &entries[6]["dead_letter_id"]), (&json!(waiting), &json!(dead)));
     assert!(entries[5]["detail"].as_str().unwrap().contains("boom"), "{entries:#?}");
     assert!(entries[6]["detail"].as_str().unwrap().contains("dead-letter-pending"), "{entries:#?}");
-    assert_eq!(shown["completion"], "RESERVED without SHIPPED; unknown: PAID");
+    screens.add_text("completion", &shown["completion"]);
     assert_eq!(
         shown["steps"][1],
         json!({"step": "PAID", "done": null, "state": null, "at": entries[3]["at"]})
     );
     let stuck = shown["stuck"].to_string();
-    assert!(
-        stuck.contains("age: past the SLA of 30m") && stuck.contains("progress: no progress for"),
-        "{stuck}"
-    );
+    assert!(stuck.contains("30m"), "{stuck}");
+    screens.add_text("stuck", stuck);
     let table = saga(&db, &["show", &id]).expect_status(0);
-    assert!(table.stdout.contains("RESERVED without SHIPPED; unknown: PAID"), "{}", table.stdout);
+    assert!(table.stdout.contains(shown["completion"].as_str().unwrap()), "{}", table.stdout);
 }
 
 #[tokio::test]
 async fn findings_are_on_the_timeline() {
+    let mut screens = Screens::new();
     let db = database().await;
     let ids = [checkout(1, "PAID").insert(&db).await, checkout(2, "PAID").insert(&db).await];
     let config = format!(
@@ -71,22 +72,20 @@ async fn findings_are_on_the_timeline() {
         of_finding.map(|(_, detail)| detail).collect::<Vec<_>>()
     };
     let [opened, resolved] = &findings(&ids[0])[..] else { panic!("{:?}", findings(&ids[0])) };
-    assert_eq!(opened, "odd-one opened");
-    assert!(
-        resolved.starts_with("odd-one resolved by ") && resolved.ends_with(": paid by hand"),
-        "{resolved}"
-    );
+    screens.add_text("opened", opened);
+    screens.add_text("resolved", resolved);
     assert!(findings(&ids[1]).is_empty());
 }
 
 #[tokio::test]
 async fn reserved_without_paid_is_shown_as_what_it_is() {
+    let mut screens = Screens::new();
     let db = database().await;
     let id = checkout(1, "RESERVED").insert(&db).await;
     db.execute(&format!("INSERT INTO orders_svc.checkout_steps VALUES ('{id}', 'RESERVED', true, now())"))
         .await;
     let shown = rows(&saga(&db, &["show", &id.to_uppercase(), "-o", "json"]).expect_status(0)).remove(0);
-    assert_eq!(shown["completion"], "RESERVED without PAID, SHIPPED");
+    screens.add_text("completion", &shown["completion"]);
 }
 
 #[tokio::test]
@@ -119,5 +118,5 @@ async fn what_is_not_known_of_a_saga_is_reported() {
     let output = saga_with(&db, &config, &["show", &id, "-o", "json"]).expect_status(3);
     let shown = rows(&output).remove(0);
     assert_eq!((&shown["steps"], &shown["completion"]), (&Value::Null, &Value::Null));
-    assert!(output.stderr.contains("could not read the steps of checkout"), "{}", output.stderr);
+    assert!(output.stderr.contains("steps") && output.stderr.contains("gone"), "{}", output.stderr);
 }

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use super::{checkout, checkout_id, database, rows, saga, saga_with};
 use crate::support::row::time;
+use crate::support::screens::Screens;
 
 /// id → its tests, in the order of the list.
 fn tests(rows: &[Value]) -> Vec<(String, String)> {
@@ -16,6 +17,7 @@ fn tests(rows: &[Value]) -> Vec<(String, String)> {
 
 #[tokio::test]
 async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_moves_is_not() {
+    let mut screens = Screens::new();
     let db = database().await;
     // Past its deadline and still running.
     checkout(1, "PAID").with("deadline", &time("-5m")).insert(&db).await;
@@ -57,12 +59,13 @@ async fn a_zombie_a_lost_event_and_a_dead_end_are_stuck_and_a_slow_one_that_move
     let by_state = saga(&db, &["stuck", "--test", "state", "-o", "ids"]).expect_status(0);
     assert_eq!(by_state.stdout.lines().collect::<Vec<_>>(), [checkout_id(4), checkout_id(3)]);
     let table = saga(&db, &["stuck", "--saga", "checkout"]).expect_status(0);
-    assert!(table.stdout.contains("its compensation failed (COMPENSATION_FAILED)"), "{}", table.stdout);
-    assert!(table.stderr.contains("1 more is past its SLA, but it still makes progress"), "{}", table.stderr);
+    screens.add_text("row", table.stdout.lines().find(|line| line.contains("COMPENSATION_FAILED")).unwrap());
+    screens.add_text("stderr", &table.stderr);
 }
 
 #[tokio::test]
 async fn a_missing_column_is_reported_and_not_guessed() {
+    let mut screens = Screens::new();
     let db = database().await;
     let config = r#"
 [saga.bare]
@@ -82,12 +85,5 @@ no_progress = "1m"
     ] {
         assert_eq!(summary[key], count, "{key}");
     }
-    for told in [
-        "saga.bare: the age of 1 sagas could not be tested: they have neither deadline nor started_at",
-        "saga.bare: the progress of 1 sagas could not be tested: they have neither updated_at nor",
-        "saga.bare: the state of 1 sagas could not be tested: they have no state",
-        "saga.bare: it is not known whether 1 sagas have ended",
-    ] {
-        assert!(output.stderr.contains(told), "{told}: {}", output.stderr);
-    }
+    screens.add_text("stderr", &output.stderr);
 }

@@ -10,6 +10,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(
     any_id_leads_to_its_stream,
@@ -20,6 +21,7 @@ on_every_era!(
 );
 
 async fn any_id_leads_to_its_stream(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
     let event = db.insert(Row::stored_event(stream, 1)).await;
@@ -38,15 +40,16 @@ async fn any_id_leads_to_its_stream(db: TestDatabase) {
         .args(["stream", "blocked", &past.to_string(), "--fail-if-empty"])
         .run()
         .expect_status(4);
-    assert!(nothing.stderr.contains("is not stuck: no message waits in it"), "{}", nothing.stderr);
+    screens.add(&nothing);
     Whizbang::new(&db).args(["stream", "blocked", "no-id"]).run().expect_status(2);
 }
 
 async fn an_id_that_leads_nowhere_is_not_called_free(db: TestDatabase) {
+    let mut screens = Screens::new();
     let typo = Uuid::now_v7().to_string();
     for verb in ["blocked", "show"] {
         let answer = Whizbang::new(&db).args(["stream", verb, &typo]).run().expect_status(6);
-        assert!(answer.stderr.contains(&format!("nothing is known of {typo}")), "{}", answer.stderr);
+        screens.add(&answer);
     }
     let inbox = Uuid::now_v7();
     db.insert(Row::inbox().stream(inbox)).await;
@@ -56,18 +59,19 @@ async fn an_id_that_leads_nowhere_is_not_called_free(db: TestDatabase) {
 }
 
 async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let stream = Uuid::now_v7();
     db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
     let inbox = db.insert(Row::inbox().stream(stream).at("-9m")).await;
     let shown = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string()]).run().expect_status(0);
-    let (blocked, inbox_lane) = shown.stdout.split_once("\n\nverdict").unwrap();
-    assert!(blocked.contains("what_you_can_do:") && blocked.contains("whizbang promote"), "{blocked}");
-    assert!(inbox_lane.contains("inbox is not stuck: ") && inbox_lane.contains(&inbox.to_string()));
+    assert!(shown.stdout.contains("whizbang promote"), "{}", shown.stdout);
+    let (_, inbox_lane) = shown.stdout.rsplit_once("\n\n").unwrap();
+    assert!(inbox_lane.contains(&inbox.to_string()), "{inbox_lane}");
     assert_eq!(inbox_lane.lines().count(), 2, "{inbox_lane}");
-    assert!(!inbox_lane.contains("is free, but"), "{inbox_lane}");
+    screens.add(&shown);
     let whole =
         Whizbang::new(&db).args(["stream", "blocked", &stream.to_string(), "--wide"]).run().expect_status(0);
-    assert_eq!(whole.stdout.matches("remedies:").count(), 2, "{}", whole.stdout);
+    screens.add(&whole);
     let json = run(&db, &["stream", "blocked", &stream.to_string()]);
     let remedies = json["data"][1]["remedies"].as_array().unwrap();
     assert_eq!(remedies.len(), 1, "nobody is alive to take it, which no verb changes");

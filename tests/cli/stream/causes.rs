@@ -9,6 +9,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_every_era!(
@@ -55,6 +56,7 @@ async fn a_row_that_no_rule_explains_shows_its_columns(db: TestDatabase) {
 }
 
 async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     Whizbang::new(&db)
@@ -64,31 +66,28 @@ async fn a_parked_row_shows_who_parked_it_and_why(db: TestDatabase) {
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!(lane["cause"], "parked");
     assert!(lane["operation_id"].is_string());
-    let why = lane["why"].as_str().unwrap();
-    assert!(why.starts_with("ada parked it") && why.ends_with("bad address"), "{why}");
+    screens.add_text("why", &lane["why"]);
     for (change, named) in [(["park", "--until", "+2h"], true), (["retry", "--at", "+1h"], false)] {
         let record = ["--reason", "r", "--actor", "bea", "--yes"];
         Whizbang::new(&db).args(change).args([head.to_string()]).args(record).run().expect_status(0);
         let lane = self::lane(&db, stream, WorkTable::Outbox);
-        assert_eq!(lane["why"].as_str().unwrap().contains("bea parked it"), named, "{lane}");
+        assert_eq!(lane["why"].as_str().unwrap().contains("bea "), named, "{lane}");
     }
 }
 
 // The occurrence never ran, so it neither failed nor was parked by the service.
 async fn a_parked_occurrence_is_distinguished_from_a_failed_one(db: TestDatabase) {
+    let mut screens = Screens::new();
     let (stream, schedule) = (Uuid::now_v7(), db.insert(Row::schedule(1)).await);
     let head = db.insert(Row::outbox().stream(stream).occurrence_of(schedule, 1).at("-9m")).await.to_string();
     let park = ["park", &head, "--reason", "wrong rates", "--actor", "ada", "--yes"];
     Whizbang::new(&db).args(park).run().expect_status(0);
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!((&lane["cause"], &lane["at_most_once"]), (&json!("parked"), &json!(schedule)));
-    let (why, verdict) = (lane["why"].as_str().unwrap(), lane["verdict"].as_str().unwrap());
-    assert!(why.starts_with("ada parked it") && !verdict.contains("failed"), "{why}; {verdict}");
+    screens.add_text("why", &lane["why"]);
+    screens.add_text("verdict", &lane["verdict"]);
     let shown = Whizbang::new(&db).args(["message", "show", &head]).run().expect_status(0).stdout;
-    assert!(
-        shown.contains(&format!("parked until somebody runs `whizbang unpark {head} --break-at-most-once")),
-        "{shown}"
-    );
+    assert!(shown.contains(&format!("whizbang unpark {head} --break-at-most-once")), "{shown}");
 }
 
 async fn causes_are_shown_to_a_role_that_may_not_read_our_records(db: TestDatabase) {

@@ -9,12 +9,14 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(always: a_message_that_starves_the_inbox_is_named);
 on_eras!([era_c C, era_d D, era_e_plus EPlus] messages_that_are_late_to_be_grouped_are_named);
 
 async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     db.insert(Row::live_instance()).await;
     let stream = Uuid::now_v7();
     let row = Row::outbox().stream(stream).at("-1h").column("coalesce_group", "totals");
@@ -22,8 +24,7 @@ async fn messages_that_are_late_to_be_grouped_are_named(db: TestDatabase) {
     db.insert(Row::outbox().stream(stream).at("-8m")).await;
     // It is on its way, whatever waits for it meanwhile.
     assert_eq!(told(&db, grouped, "coalesce worker"), [false; 4]);
-    let blocks = db.era() == Era::C;
-    assert_eq!(told(&db, grouped, "what is behind it in the stream waits"), [false, false, blocks, false]);
+    screens.add_text("next", next_step(&db, grouped));
     for since in ["now() - interval '20 minutes'", "NULL"] {
         db.execute(&format!("UPDATE wh_outbox SET scheduled_for = {since} WHERE coalesce_group IS NOT NULL"))
             .await;
@@ -39,6 +40,11 @@ async fn a_message_that_starves_the_inbox_is_named(db: TestDatabase) {
     }
     let cure = format!("promote {hog} --table inbox");
     assert_eq!(told(&db, hog, &cure), [db.era() >= Era::D; 4]);
+}
+
+/// What `message show` says will happen to the message.
+fn next_step(db: &TestDatabase, message: Uuid) -> Value {
+    super::run(db, &["message", "show", &message.to_string()])["data"][0]["next"].clone()
 }
 
 /// Whether `words` appears in the overview, the stream list, `message show` and `doctor`.
@@ -74,6 +80,7 @@ async fn messages_that_wait_for_their_commit_sequence_are_named() {
 
 #[tokio::test]
 async fn partitions_without_a_live_owner_are_named() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;
     let live = db.insert(Row::live_instance()).await;
     db.execute(&format!(
@@ -105,7 +112,7 @@ async fn partitions_without_a_live_owner_are_named() {
         db.execute(&hand_over(deadline)).await;
         assert_eq!(lane(&db, stream, WorkTable::Outbox)["cause"] == "partition-handover-overdue", is_overdue);
         assert_eq!(told(&db, message, "should have handed"), [is_overdue, is_overdue, false, is_overdue]);
-        assert_eq!(told(&db, message, "take over its partition")[2], is_overdue, "message show");
+        screens.add_text(deadline, next_step(&db, message));
     }
     db.execute("DELETE FROM orders_svc.wh_partition_ownership WHERE partition_number = 0").await;
     // Without the setting the map decides nothing.

@@ -9,6 +9,7 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::{Row, time};
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era};
 
@@ -44,6 +45,7 @@ async fn what_keeps_the_inbox_from_being_claimed_is_named_with_its_cure(db: Test
 }
 
 async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let parked = db.insert(Row::inbox().stream(stream).at("-9m").parked()).await;
@@ -51,7 +53,7 @@ async fn an_inbox_runs_past_a_parked_row(db: TestDatabase) {
     let lane = lane(&db, stream, WorkTable::Inbox);
     assert_eq!((&lane["cause"], &lane["message_id"]), (&json!("parked"), &json!(parked)));
     assert_eq!((&lane["blockers"], &lane["followers"]), (&Value::Null, &Value::Null));
-    assert!(lane["verdict"].as_str().unwrap().contains("the other messages run past"));
+    screens.add_text("verdict", &lane["verdict"]);
     assert_eq!(claim_all(&mut worker, WorkTable::Inbox).await, set([later]));
     assert_eq!(remedy(&lane, "retry")["claimable"], 1);
     follow(&db, &lane, "retry");
@@ -88,6 +90,7 @@ async fn an_inbox_row_without_stream_waits_while_another_instance_owns_any() {
 
 /// Each cause that an inbox row may have, in words: what the row does, and why.
 async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let alive = |row: Row| row.column("last_heartbeat_at", time("1h"));
     let gone = db.insert(Row::gone_instance()).await;
     let row = || Row::inbox().at("-9m");
@@ -99,7 +102,7 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     };
     let (cause, words) = told(idle);
     assert_eq!(cause, "unclaimed-no-instance");
-    assert!(words.contains("no instance of the service is alive; start an instance"), "{words}");
+    screens.add_text(&cause, words);
 
     let live = db.insert(alive(Row::live_instance())).await;
     let owner = db.insert(alive(Row::live_instance().id(Uuid::max()))).await;
@@ -107,54 +110,24 @@ async fn each_cause_of_an_inbox_row_is_reported_in_words(db: TestDatabase) {
     db.insert(Row::active_stream(owned, Some(owner)).column("lease_expiry", time("1h"))).await;
     let schedule = db.insert(Row::schedule(1)).await;
     let endless = row().leased_by(live, "1h").column("lease_expiry", Value::Null);
-    for (row, expected, phrases) in [
-        (
-            row().failed("boom").attempts(2).scheduled_in("2m"),
-            "retry-scheduled",
-            ["failed and is tried again", "it can run again"],
-        ),
-        (row().scheduled_in("2m"), "retry-scheduled", ["is scheduled for later, in ", "it can run in "]),
-        (row().parked(), "parked", ["the other messages run past", "this tool did not do that"]),
-        (
-            row().occurrence_of(schedule, 1).failed("boom").parked(),
-            "at-most-once",
-            ["never tries it again", "it must run only once"],
-        ),
-        (row().leased_by(live, "1h"), "live-lease", ["is running", "its lease runs out in"]),
-        (
-            row().leased_by(gone, "1h"),
-            "dead-lease-instance-gone",
-            ["an instance that is gone", "no other instance may take the message before"],
-        ),
-        (
-            row().leased_by(gone, "-5m"),
-            "dead-lease-not-reclaimed",
-            ["no other instance has taken it yet", "can take it over and has not yet"],
-        ),
-        (
-            row().leased_by(live, "-5m"),
-            "dead-lease-instance-alive",
-            ["takes longer than its lease", "it is slow, or hangs"],
-        ),
-        (
-            endless,
-            "never-lease-without-end",
-            ["held by a lease that never ends", "no other instance takes it over"],
-        ),
-        (
-            row().stream(owned),
-            "unclaimed-owned-by-another",
-            ["the instance that owns its stream has not taken it yet", "owns the stream and is alive"],
-        ),
-        (row(), "unclaimed", ["no instance has taken it yet", "may take it"]),
-        (Row::inbox(), "not-blocked", ["is next to run", "an instance takes it at its next turn"]),
+    for (row, expected) in [
+        (row().failed("boom").attempts(2).scheduled_in("2m"), "retry-scheduled"),
+        (row().scheduled_in("2m"), "retry-scheduled"),
+        (row().parked(), "parked"),
+        (row().occurrence_of(schedule, 1).failed("boom").parked(), "at-most-once"),
+        (row().leased_by(live, "1h"), "live-lease"),
+        (row().leased_by(gone, "1h"), "dead-lease-instance-gone"),
+        (row().leased_by(gone, "-5m"), "dead-lease-not-reclaimed"),
+        (row().leased_by(live, "-5m"), "dead-lease-instance-alive"),
+        (endless, "never-lease-without-end"),
+        (row().stream(owned), "unclaimed-owned-by-another"),
+        // The stream can decide which instance may take a row, so it must not be random.
+        (row().stream(Uuid::from_u128(1)), "unclaimed"),
+        (Row::inbox().stream(Uuid::from_u128(2)), "not-blocked"),
     ] {
         let id = db.insert(row).await;
         let (cause, words) = told(id);
         assert_eq!(cause, expected, "{words}");
-        for phrase in phrases {
-            assert!(words.contains(phrase), "{expected}: {words}");
-        }
-        assert!(words.contains("inbox is not stuck"), "nothing blocks an inbox: {words}");
+        screens.add_text(expected, words);
     }
 }

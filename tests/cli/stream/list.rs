@@ -10,6 +10,7 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 on_every_era!(
@@ -74,15 +75,15 @@ async fn a_command_names_the_table_where_the_id_is_in_two(db: TestDatabase) {
 }
 
 async fn under_a_filter_nothing_is_said_of_the_other_streams(db: TestDatabase) {
+    let mut screens = Screens::new();
     let said = |args: &[&str]| {
         let output = Whizbang::new(&db).args(["stream", "blocked"]).args(args.iter().copied()).run();
         output.expect_status(0).stderr
     };
-    assert!(said(&[]).contains("no stream is stuck or waits"));
+    screens.add_text("no filter", said(&[]));
     db.insert(Row::outbox().stream(Uuid::now_v7()).at("-9m").parked()).await;
     for filter in [["--table", "inbox"], ["--where", "t=nobody"]] {
-        let said = said(&filter);
-        assert!(said.contains("no stuck or waiting stream matches"), "{said}");
+        screens.add_text(&filter.join(" "), said(&filter));
     }
 }
 

@@ -12,6 +12,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era!(
     the_where_flag_looks_into_metadata_scope_and_body_of_each_table,
@@ -64,6 +65,7 @@ async fn the_where_flag_looks_into_metadata_scope_and_body_of_each_table(db: Tes
 
 #[tokio::test]
 async fn the_where_flag_says_when_it_hits_its_limit() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let id = db.insert(Row::outbox().stream(Uuid::now_v7()).metadata(json!({"tenant": "zeta"}))).await;
     db.execute(&format!(
@@ -74,18 +76,17 @@ async fn the_where_flag_says_when_it_hits_its_limit() {
     .await;
     let show = |condition: &str| {
         let show = Whizbang::new(&db).args(["stream", "show", "--limit", "1", "--where", condition]);
-        show.run().expect_status(0).stderr
+        let stderr = show.run().expect_status(0).stderr;
+        // The cursor of the next page differs between runs.
+        stderr.lines().filter(|line| !line.contains("--after")).collect::<Vec<_>>().join("\n")
     };
-    assert!(
-        show("tenant=zeta").contains("more than 1000 messages have this value"),
-        "{}",
-        show("tenant=zeta")
-    );
+    screens.add_text("1001 matches", show("tenant=zeta"));
     db.execute(&format!("DELETE FROM wh_outbox WHERE message_id = '{id}'")).await;
-    assert!(!show("tenant=zeta").contains("more than 1000"));
+    screens.add_text("1000 matches", show("tenant=zeta"));
 }
 
 async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let (stream, other) = (Uuid::now_v7(), Uuid::now_v7());
     let odd = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
     let behind = db.insert(Row::outbox().stream(stream).at("-8m")).await;
@@ -106,7 +107,7 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     let heads: Vec<_> = blocked.iter().map(|row| (&row["message_id"], &row["stream_id"])).collect();
     assert_eq!(heads, [(&json!(odd), &json!(stream)), (&json!(good), &json!(other))]);
     assert_eq!(blocked[0]["cause"], Value::Null, "nothing is claimed of it");
-    assert!(stderr.contains(&format!("row {odd} could not be read")), "{stderr}");
+    assert!(stderr.contains(&odd.to_string()), "{stderr}");
 
     let (rows, stderr) = report(&["stream", "show", &stream.to_string()]);
     let shown = |id: &Value| rows.iter().find(|row| &row["message_id"] == id).unwrap();
@@ -114,14 +115,14 @@ async fn a_row_that_cannot_be_read_is_a_placeholder(db: TestDatabase) {
     assert_eq!(shown(&json!(behind))["state"], "blocked");
     let dead = rows.iter().find(|row| row["dead_letter_id"] == json!(letter)).unwrap();
     assert!(dead["error"].as_str().unwrap().contains("failure_reason"), "{dead}");
-    assert_eq!(stderr.matches("could not be read").count(), 2, "{stderr}");
+    screens.add_text("stream show", stderr);
 
     let (message, _) = report(&["message", "show", &odd.to_string()]);
     let next = message[0]["next"].to_string();
-    assert!(next.contains(&format!("not known: work row {odd} could not be read")), "{message:?}");
+    assert!(next.contains(&odd.to_string()), "{message:?}");
+    screens.add_text("next", next);
     let one = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string()]).run().expect_status(0);
-    let said = format!("{}{}", one.stdout, one.stderr);
-    assert!(said.contains(&format!("row {odd} could not be read")), "{said}");
+    screens.add(&one);
 }
 
 async fn paging_continues_after_any_name(db: TestDatabase) {

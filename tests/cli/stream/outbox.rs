@@ -10,6 +10,7 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 use crate::{on_eras, on_every_era};
 
@@ -64,7 +65,7 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
     let lane = lane(&db, stream, WorkTable::Outbox);
     assert_eq!((&lane["cause"], &lane["stalled"]), (&json!("retry-scheduled"), &json!(false)));
     assert_eq!(lane["next_at"], lane["scheduled_for"]);
-    assert!(lane["why"].as_str().unwrap().contains("back-off of 5m"), "{}", lane["why"]);
+    assert!(lane["why"].as_str().unwrap().contains(" 5m"), "{}", lane["why"]);
     assert_eq!(remedy(&lane, "wait")["claimable"], 1, "its own next claim dead-letters it");
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
     // It is at the cap, so the command has the flag without which retry refuses.
@@ -73,6 +74,7 @@ async fn a_retrying_outbox_row_blocks_until_its_time(db: TestDatabase) {
 }
 
 async fn further_blockers_go_on_blocking(db: TestDatabase) {
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let row = |at: &str| Row::outbox().stream(stream).at(at);
@@ -86,7 +88,7 @@ async fn further_blockers_go_on_blocking(db: TestDatabase) {
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
     let promote = remedy(&lane, "promote");
     assert_eq!((&promote["claimable"], &promote["still_blocked_by"]), (&json!(1), &json!(1)));
-    assert!(promote["effect"].as_str().unwrap().contains("1 more is still in the way"));
+    screens.add_text("effect", &promote["effect"]);
     follow(&db, &lane, "promote");
     assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([between]));
 }
@@ -156,6 +158,7 @@ async fn a_row_without_stream_is_never_blocked(db: TestDatabase) {
 
 /// Facts §6.16: in era C a row that waits to be grouped with others blocks what is behind it, from D on it does not.
 async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let blocks = db.era() == Era::C;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -169,8 +172,8 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
     let listed = run(&db, &["stream", "blocked"]);
     assert_eq!(listed["data"].as_array().unwrap().len(), usize::from(blocks), "{listed}");
     let promote = ["promote", &grouped.to_string(), "--generation", "1", "--reason", "r"];
-    let told = Whizbang::new(&db).args(promote).args(["--dry-run"]).run().expect_status(0).stdout;
-    assert_eq!(told.contains("frees the 1 row behind it"), blocks, "{told}");
+    let plan = Whizbang::new(&db).args(promote).args(["--dry-run", "-o", "json"]).run().expect_status(0);
+    screens.add_text("message", &plan.json()["data"][0]["message"]);
     if blocks {
         assert_eq!(claim_all(&mut worker, WorkTable::Outbox).await, set([]));
         Whizbang::new(&db).args(promote).args(["--yes"]).run().expect_status(0);
@@ -180,6 +183,7 @@ async fn a_row_that_waits_to_be_grouped_blocks_in_era_c_alone(db: TestDatabase) 
 
 #[tokio::test]
 async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::C).await;
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m").parked()).await;
@@ -198,12 +202,8 @@ async fn the_head_is_shown_even_when_counting_runs_into_its_limit() {
     assert_eq!((&lane["message_id"], &lane["cause"]), (&json!(head), &json!("parked")));
     assert_eq!((&lane["followers"], &lane["followers_exact"]), (&json!(1), &json!(false)));
     assert_eq!(lane["further_blockers"][0]["message_id"], json!(second));
-    assert!(
-        lane["verdict"].as_str().unwrap().contains("at least 1 message behind it"),
-        "{}",
-        lane["verdict"]
-    );
+    screens.add_text("verdict", &lane["verdict"]);
     assert_eq!(remedy(lane, "promote")["claimable"], Value::Null);
     assert!(!report["summary"]["not_searched"].as_array().unwrap().is_empty());
-    assert!(output.stderr.contains("not all searched"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
 }

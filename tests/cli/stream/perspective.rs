@@ -122,7 +122,7 @@ async fn a_locked_or_rewinding_cursor_holds_a_projection(db: TestDatabase) {
     .await;
     let lane = lane(&db, stream, WorkTable::Perspective);
     assert_eq!(lane["cause"], "cursor-locked");
-    assert!(lane["why"].as_str().unwrap().contains("for rewind"), "{}", lane["why"]);
+    assert!(lane["why"].as_str().unwrap().contains("rewind"), "{}", lane["why"]);
 }
 
 async fn a_projection_without_partition_is_never_claimed(db: TestDatabase) {

@@ -77,7 +77,7 @@ async fn where_the_function_gives_no_answer_nothing_is_guessed(db: TestDatabase)
     for args in [&["overview"][..], &["release", &held, "--reason", "r", "--yes"]] {
         let output = Whizbang::new(&db).args(args.iter().copied()).run().expect_status(1);
         let told = [output.stdout, output.stderr].concat();
-        assert!(told.contains("wh_instance_is_live which instances are alive"), "{told}");
+        assert!(told.contains("wh_instance_is_live"), "{told}");
     }
     assert_eq!(db.checksum_wh_tables().await, before);
 

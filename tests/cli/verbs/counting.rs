@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use serde_json::json;
 use uuid::Uuid;
 
 use super::{item, program, state, text};
@@ -10,6 +9,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(a_count_that_is_too_large_is_unknown);
@@ -34,6 +34,7 @@ async fn slow_operator(db: &TestDatabase, table: WorkTable) -> String {
 }
 
 async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         let stream = Uuid::now_v7();
         let head = db.insert(table.row().stream(stream).at("-9m")).await;
@@ -50,21 +51,20 @@ async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
         };
         let parked = change(&["park", &text(head)]);
         assert_eq!(parked["result"], "done", "{parked}");
-        let warning = parked["warnings"][0].as_str().unwrap();
-        assert!(warning.contains("not counted") && !warning.contains("41"), "{warning}");
+        screens.add_text("warnings", &parked["warnings"]);
         // The timeout cancelled only the count, not the transaction.
         assert_eq!(state(&db, table, head, "scheduled_for").await.as_deref(), Some("infinity"), "{table:?}");
 
         let last = db.insert(table.row().stream(stream).failed("boom").attempts(3).scheduled_in("5m")).await;
         let retried = change(&["retry", &text(last)]);
-        let warning = retried["warnings"][0].as_str().unwrap();
-        assert!(warning.contains("may still wait") && warning.contains("not looked for"), "{warning}");
+        screens.add_text("warnings", &retried["warnings"]);
         let promoted = change(&["promote", &text(head), "--generation", "g"]);
-        assert!(promoted["message"].as_str().unwrap().contains("not counted"), "{promoted}");
+        screens.add_text("message", &promoted["message"]);
     }
 }
 
 async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
+    let mut screens = Screens::new();
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-9m")).await;
     db.execute(&format!(
@@ -73,12 +73,8 @@ async fn a_count_that_is_too_large_is_unknown(db: TestDatabase) {
     ))
     .await;
     let output = program(&db, &["park", &text(head), "--dry-run"]).run().expect_status(0);
-    let warnings = item(&output)["warnings"].clone();
-    assert!(warnings[0].as_str().unwrap().contains("not counted"), "{warnings}");
+    screens.add_text("warnings", &item(&output)["warnings"]);
     db.execute("DELETE FROM wh_outbox WHERE message_type = 'X' AND ctid IN (SELECT ctid FROM wh_outbox WHERE message_type = 'X' LIMIT 9000)").await;
     let output = program(&db, &["park", &text(head), "--dry-run"]).run().expect_status(0);
-    assert_eq!(
-        item(&output)["warnings"],
-        json!(["freezes its stream: 1000 rows wait behind it as long as it does"])
-    );
+    screens.add_text("warnings", &item(&output)["warnings"]);
 }

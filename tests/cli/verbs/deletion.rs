@@ -37,7 +37,8 @@ async fn a_row_that_is_allowed_to_run_is_not_deleted(db: TestDatabase) {
                 let id = text(id);
                 let which: &[&str] = if by_filter { &["--type", &kind] } else { &[&id] };
                 let output = change(&db, 0, &[verb, which].concat());
-                let told = output.stdout.contains("received_at is set to now");
+                let items = output.json()["data"].as_array().unwrap().clone();
+                let told = items.iter().any(|item| item["message"].to_string().contains("received_at"));
                 assert_eq!(told, renewed, "{verb:?} {age}: {}", output.stdout);
                 db.execute("SELECT perform_maintenance()").await;
                 let young = "least(i.received_at, s.received_at) > now() - interval '1 minute'";

@@ -10,6 +10,7 @@ use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 /// Every verb, with the flags that leave only the guard in question.
@@ -51,6 +52,7 @@ async fn finished_rows_are_left_alone(db: TestDatabase) {
 }
 
 async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let live = db.insert(live_instance()).await;
     let gone = db.insert(Row::gone_instance()).await;
     for table in WorkTable::ALL {
@@ -62,13 +64,8 @@ async fn rows_of_a_live_instance_need_steal(db: TestDatabase) {
             assert_eq!(codes(&output), [json!("leased")], "{verb:?} {table:?}");
             assert_eq!(before, db.checksum_wh_tables().await);
             let output = change(&db, 0, &line(verb, &id, &["--steal"]));
-            assert!(
-                output
-                    .stdout
-                    .contains(&format!("whatever instance {live} reports about it may undo the change")),
-                "{}",
-                output.stdout
-            );
+            assert!(output.stdout.contains(&text(live)), "{}", output.stdout);
+            screens.add_text(&format!("{} {table:?}", verb[0]), &item(&output)["warnings"]);
         }
     }
     // An infinite lease counts. The lease of a vanished instance does not.
@@ -117,6 +114,7 @@ async fn at_most_once_occurrences_need_their_own_flag(db: TestDatabase) {
 }
 
 async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
+    let mut screens = Screens::new();
     let id = db.insert(Row::outbox().processed("-1m")).await;
     db.insert(Row::inbox().id(id).processed("-1m")).await;
     for verb in VERBS {
@@ -125,9 +123,9 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
         assert_eq!(codes(&output), [json!("ambiguous")]);
         // An objection to one of the two rows is attributed to neither.
         assert_eq!((&item["table"], &item["message_id"]), (&json!(null), &json!(null)), "{verb:?}");
-        assert_eq!(item["message"], "the id is in outbox and inbox; name one with --table");
+        screens.add_text("message", &item["message"]);
         let output = change(&db, 6, &line(verb, &text(id), &["--expect", "1"]));
-        assert!(output.stdout.contains("0 of the ids name a row"), "{}", output.stdout);
+        screens.add_text("message", &super::item(&output)["message"]);
     }
     let id = db.insert(Row::outbox()).await;
     db.insert(Row::inbox().id(id)).await;
@@ -140,12 +138,14 @@ async fn an_id_in_two_tables_needs_the_table(db: TestDatabase) {
 }
 
 async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
+    let mut screens = Screens::new();
     let live = db.insert(live_instance()).await;
     for table in WorkTable::ALL {
         let id = text(db.insert(table.row().attempts(12).failures(12).leased_by(live, "5m")).await);
         let item = item(&change(&db, 6, &["unpark", &id]));
         assert_eq!(item["code"], "not-parked");
-        assert!(!item["message"].as_str().unwrap().contains("overrides"), "{table:?}: {item}");
+        assert!(!item["message"].as_str().unwrap().contains("--steal"), "{table:?}: {item}");
+        screens.add_text("message", &item["message"]);
     }
     let recovered = DeadLetter::outbox().status(3).column("recovered_at", "2026-11-01T00:00:00Z");
     let item = item(&change(&db, 6, &["replay", &text(db.insert(recovered).await)]));
@@ -154,6 +154,7 @@ async fn a_refusal_that_no_flag_helps_names_none(db: TestDatabase) {
 }
 
 async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
+    let mut screens = Screens::new();
     let message = Uuid::now_v7();
     let letter = db.insert(DeadLetter::outbox().source(message)).await;
     for (verb, command) in [
@@ -172,7 +173,7 @@ async fn a_dead_letter_id_gets_the_right_command(db: TestDatabase) {
     }
     db.execute("UPDATE wh_dead_letters SET recovered_at = now(), recovery_status = 3").await;
     let output = change(&db, 6, &["retry", &text(message)]);
-    assert!(output.stdout.contains("recovered already"), "{}", output.stdout);
+    screens.add_text("message", &item(&output)["message"]);
 }
 
 async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
@@ -193,6 +194,7 @@ async fn a_refusal_changes_nothing_and_is_recorded(db: TestDatabase) {
 }
 
 async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let live = db.insert(live_instance()).await;
     for table in WorkTable::ALL {
         for verb in VERBS {
@@ -203,8 +205,8 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
             let words = line(verb, &id, &["--dry-run", "--reason", "test"]);
             let output = Whizbang::new(&db).args(words).run().expect_status(0);
             let stderr = &output.stderr;
-            assert!(stderr.contains("the real run would need: --yes --"), "{stderr}");
-            assert!(stderr.contains("--steal") && !stderr.contains("would be done with"), "{stderr}");
+            assert!(stderr.contains("--yes") && stderr.contains("--steal"), "{stderr}");
+            screens.add_text(&format!("{} {table:?}", verb[0]), stderr);
             change(&db, 0, &line(verb, &id, &["--dry-run", "--steal"]));
             assert_eq!(before, db.checksum_wh_tables().await, "{verb:?}");
         }
@@ -213,10 +215,11 @@ async fn a_dry_run_changes_nothing_and_names_the_flags(db: TestDatabase) {
 }
 
 async fn unknown_and_malformed_ids_do_not_stop_the_rest(db: TestDatabase) {
+    let mut screens = Screens::new();
     let (id, unknown) = (db.insert(Row::outbox()).await, Uuid::now_v7());
     let output = change(&db, 3, &["park", &text(unknown), "no-id", &text(id), &text(id)]);
     assert_eq!(codes(&output), [json!("not-found"), json!(null), json!("malformed-id")]);
-    assert!(output.stderr.contains("given more than once"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     let summary = output.json()["summary"].clone();
     assert_eq!(
         (&summary["matched"], &summary["done"], &summary["failed"]),
@@ -251,19 +254,19 @@ async fn a_reason_that_lost_its_quotes_is_refused() {
     ] {
         let words = [verb, &["--reason", "customer", "called"]].concat();
         let refused = Whizbang::new(&db).args(words.iter().copied()).run().expect_status(2);
-        assert!(refused.stderr.contains("`--reason 'customer called'`"), "{verb:?}: {}", refused.stderr);
+        assert!(refused.stderr.contains("--reason 'customer called'"), "{verb:?}: {}", refused.stderr);
     }
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
 }
 
 #[tokio::test]
 async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
+    let mut screens = Screens::new();
     for era in [Era::C, Era::D] {
         let db = TestDatabase::new(era).await;
         let mut worker = Worker::start(&db).await;
         let gone = db.insert(Row::gone_instance()).await;
         let row = |when| Row::outbox().column("coalesce_group", "orders").scheduled_in(when);
-        let why = "it waits on purpose to be grouped with others (group orders)";
         let waits = text(db.insert(row("10m").leased_by(gone, "5m")).await);
         let parked = text(db.insert(row("infinity")).await);
         let due = text(db.insert(row("-1m")).await);
@@ -278,7 +281,7 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
             for verb in schedules {
                 let output = change(&db, 6, &line(verb, id, &[]));
                 assert_eq!(codes(&output), [json!("coalescing")], "{verb:?}");
-                assert!(output.stdout.contains(why), "{}", output.stdout);
+                screens.add_text("message", &item(&output)["message"]);
             }
         }
         assert_eq!(codes(&change(&db, 6, &["unpark", &parked])), [json!("coalescing")]);
@@ -287,7 +290,7 @@ async fn a_row_that_waits_for_coalescing_keeps_its_schedule() {
         assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
         for verb in [&["release"][..], &["promote", "--generation", "g"]] {
             let output = change(&db, 0, &line(verb, &waits, &[]));
-            assert!(output.stdout.contains(why), "{}", output.stdout);
+            screens.add_text("warnings", &item(&output)["warnings"]);
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::support::data::{DeadLetter, GENERATION, WorkTable};
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::Worker;
 
 const ERROR: &str = "System.TimeoutException: no answer\n   at Shop.Orders.Publisher.Send()";
@@ -42,6 +43,7 @@ async fn generation(db: &TestDatabase) {
 }
 
 async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -50,9 +52,8 @@ async fn promote_frees_the_followers_of_an_outbox_row(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 
     let output = change(&db, 0, &["promote", &text(head)]);
-    let message = item(&output)["message"].as_str().unwrap().to_owned();
-    assert!(message.contains("frees the 1 row behind it"), "{message}");
-    assert!(item(&output)["warnings"].to_string().contains("it runs out of order"), "{}", output.stdout);
+    screens.add_text("message", &item(&output)["message"]);
+    screens.add_text("warnings", &item(&output)["warnings"]);
     assert_eq!(worker.claim(WorkTable::Outbox).await, [follower]);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1);
 }
@@ -67,6 +68,7 @@ async fn an_id_in_two_tables_keeps_the_error_of_each(db: TestDatabase) {
 }
 
 async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
@@ -76,12 +78,13 @@ async fn promote_frees_the_followers_of_a_projection(db: TestDatabase) {
     assert_eq!(worker.claim(WorkTable::Perspective).await, Vec::<Uuid>::new());
 
     let output = change(&db, 0, &["promote", &text(head)]);
-    assert!(item(&output)["message"].as_str().unwrap().contains("frees the 1 row behind it"));
+    screens.add_text("message", &item(&output)["message"]);
     assert_eq!(worker.claim(WorkTable::Perspective).await, [follower]);
     assert_ne!(elsewhere, follower);
 }
 
 async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     for (table, row) in
@@ -98,21 +101,23 @@ async fn promote_says_who_still_waits_for_which_row(db: TestDatabase) {
             item(&output)["message"].as_str().unwrap().to_owned()
         };
         let message = told(&["--dry-run"]);
-        let waits = format!("the others still wait for {blocker} until 2099-01-01T00:00:00.000000Z");
-        assert!(message.contains(&format!("frees 1 of the 3 rows behind it; {waits}")), "{message}");
+        let names_the_blocker =
+            |text: &str| text.contains(&blocker.to_string()) && text.contains("2099-01-01");
+        assert!(names_the_blocker(&message), "{message}");
+        screens.add_text("one blocker", message);
         let found = change(&db, 0, &["promote", "--dry-run", "--stream", &text(stream), "--attempts", "7"]);
-        assert!(found.stdout.contains(&waits), "{}", found.stdout);
+        assert!(names_the_blocker(&found.stdout), "{}", found.stdout);
         db.insert(row("-1m").parked()).await;
         let message = told(&[]);
-        let waits =
-            format!("the others still wait for 2 rows, first {blocker} until 2099-01-01T00:00:00.000000Z");
-        assert!(message.contains(&format!("frees 1 of the 4 rows behind it; {waits}")), "{message}");
+        assert!(names_the_blocker(&message), "{message}");
+        screens.add_text("two blockers", message);
         assert_eq!(worker.claim(table).await, [free]);
     }
 }
 
 #[tokio::test]
 async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
+    let mut screens = Screens::new();
     for era in [Era::C, Era::D] {
         let db = TestDatabase::new(era).await;
         generation(&db).await;
@@ -124,9 +129,9 @@ async fn a_coalescing_row_waits_behind_nothing_and_a_leased_one_is_not_freed() {
 
         let message = |output| item(&output)["message"].as_str().unwrap().to_owned();
         let told = message(change(&db, 0, &["promote", &text(head), "--dry-run"]));
-        assert!(told.contains("frees 1 of the 2 rows behind it; the other one is leased"), "{told}");
+        screens.add_text(&format!("{era:?}: the head"), told);
         let told = message(change(&db, 0, &["promote", &text(coalescing), "--dry-run"]));
-        assert!(told.contains("nothing waits behind it"), "{told}");
+        screens.add_text(&format!("{era:?}: the coalescing row"), told);
     }
 }
 
@@ -165,22 +170,17 @@ async fn give_up_settles_the_dead_letter(db: TestDatabase) {
 }
 
 async fn let_service_recover_leaves_it_due_and_says_what_follows(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     generation(&db).await;
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::outbox().failed(ERROR)).await;
     let output = change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
-    let message = item(&output)["message"].as_str().unwrap().to_owned();
-    assert!(
-        message.contains("the service puts it back by itself: try 1 of 3 for transport-exception"),
-        "{message}"
-    );
-    assert!(message.contains("due at once"), "{message}");
+    screens.add_text("message", &item(&output)["message"]);
     assert_eq!(worker.recover_due(10).await.len(), 1);
 
     let id = db.insert(Row::outbox().reason(4)).await;
     let output = change(&db, 0, &["promote", &text(id), "--let-service-recover"]);
-    let message = item(&output)["message"].as_str().unwrap().to_owned();
-    assert!(message.contains("holds it for review: it never puts back what died of"), "{message}");
+    screens.add_text("message", &item(&output)["message"]);
 }
 
 async fn error_text(db: &TestDatabase, id: Uuid) -> Option<String> {
@@ -262,7 +262,7 @@ async fn the_generation_is_that_of_the_newest_dead_letter(db: TestDatabase) {
     let id = db.insert(Row::outbox()).await;
     let output = change(&db, 0, &["promote", &text(id)]);
     assert_eq!(generation_of(&db, id).await, GENERATION);
-    assert!(item(&output)["message"].as_str().unwrap().contains(&format!("generation {GENERATION}")));
+    assert!(item(&output)["message"].as_str().unwrap().contains(GENERATION));
     let recorded = "SELECT parameters ->> 'generation' FROM whizbang_operator.operations";
     assert_eq!(db.scalar::<String>(recorded).await, GENERATION);
 
@@ -286,7 +286,7 @@ async fn without_a_generation_one_must_be_given(db: TestDatabase) {
         for version in ["0.4521.0", "0.4521.0", "0.4630.0"] {
             db.insert(live_instance().column("library_version", version)).await;
             let output = change(&db, 2, &["promote", &text(id)]);
-            let told = output.stderr.contains("`--generation whizbang/0.4521.0`");
+            let told = output.stderr.contains("--generation whizbang/0.4521.0");
             assert_eq!(told, version == "0.4521.0", "{}", output.stderr);
         }
         db.execute("DELETE FROM wh_service_instances").await;
@@ -411,7 +411,7 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
         let earlier = db.insert(letter().source(message).at("-1h")).await;
         let output = change(&db, 0, &["promote", &text(message)]);
         let told = item(&output)["warnings"][0].as_str().unwrap().to_owned();
-        assert!(told.contains(&format!("`whizbang dlq hold {earlier} --reason '..'`")), "{told}");
+        assert!(told.contains(&format!("whizbang dlq hold {earlier} --reason '..'")), "{told}");
         // Held or not, the message is in the work table again.
         let recovered = worker.recover_due(10).await.into_iter().filter(|(_, back)| *back);
         assert_eq!(recovered.collect::<Vec<_>>(), [(earlier, true)]);
@@ -419,6 +419,7 @@ async fn an_earlier_dead_letter_that_brings_it_back_is_reported(db: TestDatabase
 }
 
 async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     generation(&db).await;
     let (stream, event) = (Uuid::now_v7(), Uuid::now_v7());
     db.insert(Row::stored_event(stream, 1).id(event)).await;
@@ -428,13 +429,14 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
     let zero = db.insert(row().stream(Uuid::nil()).event(event).perspective("other")).await;
     let ids = [good, gone, zero].map(text);
     let [good, gone, zero] = &ids;
-    let told = |output: &crate::support::command::Output| -> Vec<bool> {
-        let warned = |item: &serde_json::Value| item["warnings"].to_string().contains("cannot be replayed");
-        output.json()["data"].as_array().unwrap().iter().map(warned).collect()
+    let mut add_warnings = |output: &crate::support::command::Output| {
+        for item in output.json()["data"].as_array().unwrap() {
+            screens.add_text("warnings", &item["warnings"]);
+        }
     };
-    assert_eq!(told(&change(&db, 0, &["promote", good, gone, zero, "--dry-run"])), [false, true, true]);
+    add_warnings(&change(&db, 0, &["promote", good, gone, zero, "--dry-run"]));
     let output = change(&db, 0, &["promote", gone, zero]);
-    assert_eq!(told(&output), [true, true]);
+    add_warnings(&output);
     change(&db, 0, &output.way_back());
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_perspective_events").await, 3);
 }

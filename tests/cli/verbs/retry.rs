@@ -9,6 +9,7 @@ use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::support::worker::{Step, Worker};
 
 on_every_era_and_e!(
@@ -23,41 +24,41 @@ on_every_era_and_e!(
 on_every_era_and_e!(always: what_keeps_a_due_row_from_being_claimed_is_reported);
 
 async fn a_retried_row_is_claimable_at_once(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let mut worker = Worker::start(&db).await;
     for table in WorkTable::ALL {
         let id = db.insert(table.row().failed("boom").attempts(3).scheduled_in("5m")).await;
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new());
         let output = change(&db, 0, &["retry", &text(id)]);
-        assert!(item(&output)["message"].as_str().unwrap().starts_with("can run now"));
-        assert!(output.stderr.contains("back: whizbang undo "), "{}", output.stderr);
+        screens.add_text("message", &item(&output)["message"]);
+        assert!(output.stderr.contains("whizbang undo "), "{}", output.stderr);
         assert_eq!(state(&db, table, id, "attempts").await.as_deref(), Some("3"), "{table:?}");
         assert_eq!(worker.claim(table).await, [id], "{table:?}");
     }
 }
 
 async fn a_row_that_another_one_blocks_is_not_said_to_run(db: TestDatabase) {
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     for row in [Row::outbox, Row::perspective_event] {
         let stream = Uuid::now_v7();
         db.insert(row().stream(stream).at("-2m").parked()).await;
         let id = db.insert(row().stream(stream).at("-1m").scheduled_in("5m")).await;
         let output = change(&db, 0, &["retry", &text(id)]);
-        assert_eq!(item(&output)["warnings"], json!(["still blocked by 1 row before it in its stream"]));
+        screens.add_text("warnings", &item(&output)["warnings"]);
     }
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
     assert_eq!(worker.claim(WorkTable::Perspective).await, Vec::<Uuid>::new());
 }
 
 async fn a_time_is_kept_and_the_stream_waits_for_it(db: TestDatabase) {
+    let mut screens = Screens::new();
     let mut worker = Worker::start(&db).await;
     let stream = Uuid::now_v7();
     let head = db.insert(Row::outbox().stream(stream).at("-2m").parked()).await;
     db.insert(Row::outbox().stream(stream).at("-1m")).await;
     let output = change(&db, 0, &["retry", &text(head), "--at", "+2h"]);
-    assert_eq!(
-        item(&output)["warnings"],
-        json!(["freezes its stream: 1 row waits behind it as long as it does"])
-    );
+    screens.add_text("warnings", &item(&output)["warnings"]);
     assert!(state(&db, WorkTable::Outbox, head, "scheduled_for").await.is_some());
     assert_eq!(worker.claim(WorkTable::Outbox).await, Vec::<Uuid>::new());
 }
@@ -95,6 +96,7 @@ async fn reset_attempts_gives_a_row_at_the_cap_another_try(db: TestDatabase) {
 }
 
 async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let mut vanishing = Worker::start(&db).await;
     let mut ids = Vec::new();
     for table in WorkTable::ALL {
@@ -108,7 +110,8 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
         assert_eq!(worker.claim(table).await, Vec::<Uuid>::new(), "{table:?}");
         let output = change(&db, 0, &["release", &text(id)]);
         let message = item(&output)["message"].as_str().unwrap().to_owned();
-        assert!(message.contains(&format!("instance {gone}, which is gone")), "{message}");
+        assert!(message.contains(&text(gone)), "{message}");
+        screens.add_text(table.name(), message);
         assert_eq!(state(&db, table, id, "num_nulls(instance_id, lease_expiry)").await.as_deref(), Some("2"));
         // The rank of the vanished one is free only when its registration is.
         assert_eq!(worker.claim(table).await, [id], "{table:?}");
@@ -116,6 +119,7 @@ async fn release_frees_what_a_vanished_instance_holds(db: TestDatabase) {
 }
 
 async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let live = db.insert(live_instance()).await;
     for table in WorkTable::ALL {
         let held = db.insert(table.row().leased_by(live, "5m")).await;
@@ -123,13 +127,14 @@ async fn release_refuses_a_live_lease_and_a_row_without_one(db: TestDatabase) {
         let free = db.insert(table.row()).await;
         let output = change(&db, 3, &["release", &text(held), &text(expired), &text(free)]);
         assert_eq!(codes(&output), [json!("leased"), json!(null), json!("no-lease")], "{table:?}");
-        assert!(output.stdout.contains("ran out"), "{}", output.stdout);
+        screens.add_text("message", &output.json()["data"][1]["message"]);
         assert_eq!(state(&db, table, held, "instance_id").await, Some(live.to_string()));
     }
 }
 
 #[tokio::test]
 async fn retry_gives_an_inbox_row_its_missing_state_row() {
+    let mut screens = Screens::new();
     let db = TestDatabase::new(Era::D).await;
     let mut worker = Worker::start(&db).await;
     let id = db.insert(Row::inbox().at("-1h").without_state()).await;
@@ -142,7 +147,7 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
     }
     assert_eq!(worker.claim(WorkTable::Inbox).await, Vec::<Uuid>::new());
     let output = change(&db, 0, &["retry", &text(id)]);
-    assert!(output.stdout.contains("gets the row in wh_inbox_state"), "{}", output.stdout);
+    screens.add_text("message", &item(&output)["message"]);
     let copied: bool = db
         .scalar(
             "SELECT (s.stream_id, s.received_at, s.priority, s.is_event, s.partition_number)
@@ -155,10 +160,10 @@ async fn retry_gives_an_inbox_row_its_missing_state_row() {
 }
 
 async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
-    let told = |output: &crate::support::command::Output| item(output)["warnings"].to_string();
+    let mut screens = Screens::per_era();
     let inbox = db.insert(Row::inbox().column("stream_id", json!(null))).await;
     let output = change(&db, 0, &["retry", &text(inbox)]);
-    assert_eq!(told(&output).contains("without a stream it is not claimed"), db.era() >= Era::D);
+    screens.add_text("without a stream", &item(&output)["warnings"]);
     let nullable: bool = db
         .scalar(
             "SELECT coalesce(bool_or(NOT attnotnull), false) FROM pg_attribute
@@ -166,8 +171,8 @@ async fn what_keeps_a_due_row_from_being_claimed_is_reported(db: TestDatabase) {
         )
         .await;
     if nullable {
-        let item = db.insert(Row::perspective_event().column("partition_number", json!(null))).await;
-        let output = change(&db, 0, &["retry", &text(item)]);
-        assert!(told(&output).contains("without a partition"), "{}", told(&output));
+        let id = db.insert(Row::perspective_event().column("partition_number", json!(null))).await;
+        let output = change(&db, 0, &["retry", &text(id)]);
+        screens.add_text("without a partition", &item(&output)["warnings"]);
     }
 }

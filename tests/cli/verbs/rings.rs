@@ -11,6 +11,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 use crate::{on_eras, on_every_era};
 
 on_every_era!(the_owner_of_the_stream_is_notified, promoting_a_row_that_blocks_nothing_notifies_no_worker);
@@ -56,6 +57,7 @@ fn word(table: WorkTable) -> String {
 }
 
 async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let (owner, other) = (db.insert(live_instance()).await, db.insert(live_instance()).await);
     let gone = db.insert(Row::gone_instance()).await;
     let mut bells = Bells::of(&db, &[owner, other]).await;
@@ -74,8 +76,7 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
             change(&db, 0, &[verb, &["--dry-run", &id]].concat());
             assert_eq!(bells.heard().await, [], "a dry run rings nobody: {verb:?} {table:?}");
             let output = change(&db, 0, &[verb, &[&id]].concat());
-            let message = item(&output)["message"].as_str().unwrap().to_owned();
-            assert!(message.ends_with("the instance that owns the stream is notified"), "{message}");
+            screens.add_text(&format!("{} {table:?}", verb[0]), &item(&output)["message"]);
             // A new dead letter wakes whoever recovers them, by the service's own trigger.
             let mut heard = bells.heard().await;
             heard.retain(|(_, word)| word != "deadletter");
@@ -85,14 +86,14 @@ async fn the_owner_of_the_stream_is_notified(db: TestDatabase) {
     // Without a stream or an owner, all instances are notified.
     let id = db.insert(Row::outbox().column("stream_id", json!(null)).scheduled_in("5m")).await;
     let output = change(&db, 0, &["retry", &text(id)]);
-    assert!(item(&output)["message"].as_str().unwrap().ends_with("all 2 live instances are notified"));
+    screens.add_text("no owner", &item(&output)["message"]);
     let mut both = [channel(owner), channel(other)].map(|channel| (channel, "outbox".to_owned()));
     both.sort();
     assert_eq!(bells.heard().await, both);
     let id = db.insert(Row::outbox().scheduled_in("5m")).await;
     db.execute("UPDATE wh_service_instances SET last_heartbeat_at = now() - interval '1h'").await;
     let output = change(&db, 0, &["retry", &text(id)]);
-    assert!(item(&output)["message"].as_str().unwrap().contains("no instance of the service is alive"));
+    screens.add_text("no live instance", &item(&output)["message"]);
 }
 
 async fn promoting_a_row_that_blocks_nothing_notifies_no_worker(db: TestDatabase) {

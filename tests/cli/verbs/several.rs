@@ -9,6 +9,7 @@ use crate::support::command::Output;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era_and_e!(
     rows_that_are_promoted_together_free_their_common_followers,
@@ -40,25 +41,28 @@ fn warnings(output: &Output) -> Vec<String> {
 }
 
 async fn rows_that_are_promoted_together_free_their_common_followers(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     for row in [Row::outbox as fn() -> Row, Row::perspective_event] {
         let [first, second] = stream(&db, || row().parked(), row).await;
-        for dry in [&["--dry-run"][..], &[]] {
-            let output = change(&db, 0, &[&["promote", &first, &second, "--generation", "g"], dry].concat());
-            for message in messages(&output) {
-                assert!(message.contains("frees the 2 rows behind it"), "{message}");
-            }
-        }
-        let recorded: i64 = db
+        let promote = ["promote", &first, &second, "--generation", "g"];
+        screens.add_text(
+            "dry run",
+            messages(&change(&db, 0, &[&promote[..], &["--dry-run"]].concat())).join("\n"),
+        );
+        screens.add_text("printed", messages(&change(&db, 0, &promote)).join("\n"));
+        let recorded: Vec<String> = db
             .scalar(&format!(
-                "SELECT count(*) FROM whizbang_operator.items
-                  WHERE named IN ('{first}', '{second}') AND message LIKE '%frees the 2 rows behind it%'"
+                "SELECT array_agg(message ORDER BY named) FROM whizbang_operator.items
+                 WHERE named IN ('{first}', '{second}')"
             ))
             .await;
-        assert_eq!(recorded, 2);
+        assert_eq!(recorded.len(), 2);
+        screens.add_text("recorded", recorded.join("\n"));
     }
 }
 
 async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) {
+    let mut screens = Screens::per_era();
     let live = db.insert(live_instance()).await;
     let [first, second] = stream(&db, || Row::outbox().parked(), Row::outbox).await;
     db.execute(&format!(
@@ -67,8 +71,8 @@ async fn a_row_that_is_refused_still_keeps_the_others_waiting(db: TestDatabase) 
     .await;
     let output = change(&db, 3, &["promote", &first, &second, "--generation", "g"]);
     assert_eq!(codes(&output), [json!(null), json!("leased")]);
-    let told = format!("the 3 rows behind it still wait for {second}, which is parked");
-    assert!(messages(&output)[0].contains(&told), "{output:?}");
+    assert!(messages(&output)[0].contains(&second), "{output:?}");
+    screens.add_text("message", &item(&output)["message"]);
 }
 
 async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase) {
@@ -88,6 +92,7 @@ async fn rows_that_are_let_go_together_do_not_block_each_other(db: TestDatabase)
 }
 
 async fn a_row_that_goes_back_to_a_later_time_still_blocks(db: TestDatabase) {
+    let mut screens = Screens::new();
     let [first, second] = stream(&db, Row::outbox, Row::outbox).await;
     db.execute(&format!(
         "UPDATE wh_outbox SET scheduled_for = now() + interval '1h' WHERE message_id = '{first}'"
@@ -95,6 +100,6 @@ async fn a_row_that_goes_back_to_a_later_time_still_blocks(db: TestDatabase) {
     .await;
     change(&db, 0, &["park", &first, &second]);
     let output = change(&db, 0, &["unpark", &first, &second]);
-    assert!(item(&output)["message"].as_str().unwrap().contains("waits until"));
-    assert!(warnings(&output)[1].contains("still blocked by 1 row before it"), "{output:?}");
+    screens.add_text("message", &item(&output)["message"]);
+    screens.add_text("warnings of the second row", &warnings(&output)[1]);
 }

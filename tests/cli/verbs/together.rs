@@ -12,6 +12,7 @@ use crate::on_every_era_and_e;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
+use crate::support::screens::Screens;
 
 on_every_era_and_e!(
     two_operators_at_one_row_move_it_once,
@@ -142,13 +143,14 @@ async fn killed_in_the_middle_leaves_nothing_half_done(db: TestDatabase) {
 }
 
 async fn a_dry_run_of_a_locked_row_shows_only_the_plan(db: TestDatabase) {
+    let mut screens = Screens::new();
     let held = db.insert(Row::outbox()).await;
     let mut worker = db.connect().await;
     let mut transaction = worker.begin().await.unwrap();
     transaction.execute("SELECT FROM wh_outbox FOR UPDATE").await.unwrap();
     let output = change(&db, 0, &["park", &text(held), "--dry-run", "--lock-timeout", "100ms"]);
     assert_eq!(output.json()["summary"]["pending"], 1);
-    assert!(output.stderr.contains("this dry run is the plan alone"), "{}", output.stderr);
+    screens.add_text("stderr", &output.stderr);
     transaction.rollback().await.unwrap();
 }
 
@@ -164,7 +166,8 @@ async fn a_commit_that_the_server_refuses_is_recorded_as_failed(db: TestDatabase
     let before = db.checksum_wh_tables().await;
     let output = change(&db, 1, &["park", &text(id)]);
     assert!(output.stderr.contains("not today"), "{}", output.stderr);
-    assert!(!output.stderr.contains("connection was lost"), "{}", output.stderr);
+    // A lost connection would have exit code 8, and the outcome would be unknown.
+    assert!(!output.stderr.contains("whizbang audit show"), "{}", output.stderr);
     assert_eq!(before, db.checksum_wh_tables().await);
     let states: Vec<String> = db.scalar("SELECT array_agg(state) FROM whizbang_operator.operations").await;
     assert_eq!(states, ["failed"]);

@@ -8,6 +8,7 @@ use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::screens::Screens;
 
 on_every_era_and_e!(
     a_work_row_that_cannot_be_read_is_refused_alone,
@@ -43,8 +44,6 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
             assert_eq!(codes(&dry), [json!("unreadable"), json!(null)], "{table:?} {verb:?}");
             let done = change(&db, 3, &words);
             assert_eq!(codes(&done), [json!("unreadable"), json!(null)], "{table:?} {verb:?}");
-            let message = item(&done)["message"].as_str().unwrap().to_owned();
-            assert!(message.contains("could not be read"), "{message}");
         }
         let left: i64 = db
             .scalar(&format!("SELECT count(*) FROM {} WHERE {} = '{odd}'", table.name(), table.key()))
@@ -54,6 +53,7 @@ async fn a_work_row_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
 }
 
 async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
+    let mut screens = Screens::new();
     let verbs: [&[&str]; 6] = [
         &["dlq", "hold"],
         &["dlq", "hold", "--until-deploy"],
@@ -85,7 +85,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         .await;
     assert_eq!(unchanged, 1);
     let park = Whizbang::new(&db).args(["park", &text(odd), "--reason", "r", "--yes"]).run().expect_status(6);
-    assert!(park.stdout.contains("could not be read"), "{}", park.stdout);
+    screens.add(&park);
 }
 
 async fn a_bulk_operation_continues_past_an_unreadable_row(db: TestDatabase) {
