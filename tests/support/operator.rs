@@ -74,6 +74,7 @@ pub fn psql(cluster: &Cluster, database: &str, script: &str) -> Output {
     let _ = child.stdin.take().unwrap().write_all(script.as_bytes());
     let output = child.wait_with_output().unwrap();
     Output {
+        args: String::new(),
         status: output.status.code().unwrap(),
         stdout: String::from_utf8(output.stdout).unwrap(),
         stderr: String::from_utf8(output.stderr).unwrap(),

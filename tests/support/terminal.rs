@@ -149,7 +149,7 @@ fn talks_with_a_program_that_asks() {
         "-c",
         "test -t 0 && test -t 1 && test -t 2 && printf 'name? ' && read name && echo \"<$name>\"; exit 3",
     ]);
-    let mut terminal = Terminal::spawn(command);
+    let mut terminal = Terminal::spawn(command, String::new());
     terminal.expect("name? ");
     terminal.send_line("ada");
     terminal.expect("<ada>");
