@@ -25,6 +25,7 @@ on_every_era!(
     sensitive_values_are_not_printed,
 );
 on_every_era!(always: an_invalid_body_is_refused, a_dry_run_sends_nothing);
+crate::on_eras!([era_d D, era_c C] a_brokers_message_can_be_edited);
 
 const OUT_OF_ORDER: &str = "--allow-out-of-order";
 
@@ -214,11 +215,10 @@ async fn an_invalid_body_is_refused(db: TestDatabase) {
     if db.era() >= Era::E {
         // The service's function treats a JSON null body as missing.
         assert_eq!(null.expect_status(6).json()["data"][0]["code"], "server-refused");
-        return;
+    } else {
+        let null = null.expect_status(0);
+        assert!(row(&db, "wh_outbox", new_message(&null)).await["event_data"].is_null());
     }
-    let null = null.expect_status(0);
-    let body = row(&db, "wh_outbox", new_message(&null)).await["event_data"].clone();
-    assert!(body.is_null());
 }
 
 async fn edit_refuses_whatever_replay_refuses(db: TestDatabase) {
@@ -281,9 +281,9 @@ async fn a_dry_run_sends_nothing(db: TestDatabase) {
     let output = edit(&db, id, &["--body", "-", "--dry-run"]).stdin("{}").run().expect_status(0);
     screens.add_text("message", &output.json()["data"][0]["message"]);
     assert_eq!(before, db.checksum_wh_tables().await);
-    if db.era() == Era::B || db.era() >= Era::E {
-        return;
-    }
+}
+
+async fn a_brokers_message_can_be_edited(db: TestDatabase) {
     let broker = db.insert(DeadLetter::broker()).await;
     send(&db, broker, r#""raw""#, &["--allow-lossy"]).expect_status(0);
 }
