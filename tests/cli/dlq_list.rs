@@ -201,7 +201,7 @@ async fn ages_use_the_server_clock(db: TestDatabase) {
 }
 
 async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
-    let mut screens = Screens::new();
+    let mut screens = Screens::per_era();
     let deploy = if db.era() >= Era::D { "held-until-campaign" } else { "held-until-deploy" };
     let began = if db.era() >= Era::E { "in-queue" } else { "interrupted" };
     let letter = DeadLetter::outbox;

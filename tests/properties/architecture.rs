@@ -53,10 +53,10 @@ const KNOW_SETTINGS: [&str; 6] = [
 ];
 
 /// The layers of `store`. Each may use those before it.
-const ROOMS: [&str; 3] = ["postgres", "service", "record"];
+const STORE_LAYERS: [&str; 3] = ["postgres", "service", "record"];
 
 struct Source {
-    /// The path below `src`, without the extension.
+    /// The path of the module below `src`, such as `store/service/streams`.
     name: String,
     /// The text without comment lines.
     code: String,
@@ -90,7 +90,8 @@ fn sources() -> Vec<Source> {
     let sources: Vec<Source> = files(&root(), "rs")
         .into_iter()
         .map(|path| {
-            let name = path.strip_prefix(root()).unwrap().with_extension("").to_str().unwrap().to_owned();
+            let file = path.strip_prefix(root()).unwrap().to_str().unwrap();
+            let name = file.trim_end_matches("/mod.rs").trim_end_matches(".rs").to_owned();
             let text = fs::read_to_string(&path).unwrap();
             let code: Vec<&str> = text.lines().filter(|line| !line.trim_start().starts_with("//")).collect();
             Source { name, code: code.join("\n") }
@@ -107,6 +108,16 @@ fn named_modules(code: &str) -> BTreeSet<&str> {
             &rest[..rest.find(|c: char| !c.is_ascii_lowercase() && c != '_').unwrap_or(rest.len())]
         })
         .collect()
+}
+
+#[test]
+fn a_module_with_submodules_is_a_mod_rs() {
+    let beside_its_folder = |file: &PathBuf| {
+        let folder = file.with_extension("");
+        folder.is_dir() && !files(&folder, "rs").is_empty()
+    };
+    let all = [files(&root(), "rs"), files(&root().with_file_name("tests"), "rs")].concat();
+    assert_eq!(all.into_iter().filter(beside_its_folder).collect::<Vec<_>>(), Vec::<PathBuf>::new());
 }
 
 #[test]
@@ -138,8 +149,8 @@ fn dependencies_point_one_way() {
 
 #[test]
 fn each_layer_may_use_only_the_layers_below_it() {
-    for (floor, (name, allowed)) in MAY_KNOW.iter().enumerate() {
-        let below = &MAY_KNOW[..floor];
+    for (level, (name, allowed)) in MAY_KNOW.iter().enumerate() {
+        let below = &MAY_KNOW[..level];
         let up = allowed.iter().find(|other| !below.iter().any(|(module, _)| module == *other));
         assert_eq!(up, None, "{name} knows what is above it");
     }
@@ -149,13 +160,16 @@ fn each_layer_may_use_only_the_layers_below_it() {
 fn the_layers_of_the_store_use_only_those_below_them() {
     let mut wrong = Vec::new();
     for source in sources().iter().filter(|source| source.module() == "store") {
-        let Some(room) =
-            source.name.split('/').nth(1).and_then(|name| ROOMS.iter().position(|room| *room == name))
+        let Some(layer) = source
+            .name
+            .split('/')
+            .nth(1)
+            .and_then(|name| STORE_LAYERS.iter().position(|layer| *layer == name))
         else {
-            assert_eq!(source.name, "store/mod", "it is in no room");
+            assert_eq!(source.name, "store", "it is in no layer");
             continue;
         };
-        for above in &ROOMS[room + 1..] {
+        for above in &STORE_LAYERS[layer + 1..] {
             if source.code.contains(&format!("store::{above}")) {
                 wrong.push(format!("{} knows store/{above}", source.name));
             }
@@ -238,7 +252,7 @@ fn work_tables_are_read_only_through_their_shapes() {
 /// A statement of `service/` may join our record, because rows and their images never leave the database. Only the
 /// reservation writes to it, in the statement that reads what it reserves.
 #[test]
-fn our_record_is_written_from_its_own_room() {
+fn our_record_is_written_from_its_own_layer() {
     let writes_record = |text: &str| {
         ["INSERT INTO", "UPDATE", "DELETE FROM"]
             .iter()
