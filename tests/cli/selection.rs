@@ -226,6 +226,10 @@ async fn a_plan_counts_each_error_however_often_it_comes_again(db: TestDatabase)
 
 async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
     fill_work_rows(&db).await;
+    if db.era() == crate::support::era::Era::EPlus {
+        // `park` refuses an inbox row that the service's maintenance would dead-letter.
+        db.execute("UPDATE wh_inbox_state SET attempts = least(attempts, 3)").await;
+    }
     let is = async |condition: &str| -> i64 {
         let inbox = match db.era() {
             crate::support::era::Era::D | crate::support::era::Era::E | crate::support::era::Era::EPlus => {

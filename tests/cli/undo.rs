@@ -130,7 +130,9 @@ async fn an_undone_change_of_work_rows_leaves_every_table_as_it_was(db: TestData
             } else {
                 &[]
             };
-            there_and_back(&db, &[step, accept, &[&id.to_string()]].concat()).await;
+            let past_cap = step[0] == "park" && table == WorkTable::Inbox;
+            let reset: &[&str] = if past_cap { &["--reset-attempts"] } else { &[] };
+            there_and_back(&db, &[step, accept, reset, &[&id.to_string()]].concat()).await;
         }
     }
     if db.era() >= Era::D {

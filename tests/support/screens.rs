@@ -83,7 +83,7 @@ const VARYING: [(&str, &str); 12] = [
     (r"\bPostgreSQL \d+[\w.]*( \([^)]*\))?", "PostgreSQL [version]"),
     (r"\bera (A|B|C\+?|D|E\+?)([:,; ])", "era [era]$2"),
     // Ages depend on how fast the test ran.
-    (r"([^\w ]|[a-z] |  |^)\d+s ago\b", "${1}now"),
+    (r"([^\w ]|[a-z][a-z] |  |^)\d+s ago\b", "${1}now"),
     (r"\b\d+[dhms]( \d+[hms])*\b", "[span]"),
     // So do the widths of the columns that hold any of the above.
     (r"(\S)  +", "$1  "),

@@ -84,7 +84,10 @@ async fn wait(step: &mut Child, server: Option<&Server>) -> Result<bool> {
     };
     let Some(server) = server else { return Ok(waiting.await) };
     let (succeeded, worked) = tokio::join!(waiting, work(server, Until::Over(TIME_LIMIT), || ended.get()));
-    worked.map(|_| succeeded)
+    worked?;
+    // The step ends as soon as it has replayed its last messages, so they may still be waiting.
+    work(server, Until::Idle(TIME_LIMIT), || false).await?;
+    Ok(succeeded)
 }
 
 fn heading(number: usize, why: &str, words: &[String], colour: bool) -> String {
