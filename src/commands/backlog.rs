@@ -12,6 +12,7 @@ use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::duration::exact;
 use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::store::service::backlog::{self, Scheduled, WaitReason};
 use crate::view::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary};
@@ -31,7 +32,8 @@ impl Backlog {
         if parked > 0 {
             let at_least = if context.store.left_out().is_empty() { "" } else { "at least " };
             context.console.note(&format!(
-                "{at_least}{parked} parked messages wait until somebody unparks them; {} shows the streams behind them",
+                "{at_least}{} won't run until unparked; run {} to see the blocked streams",
+                counted(parked, "parked message", "parked messages"),
                 command!("stream blocked")
             ));
         }
@@ -110,10 +112,10 @@ impl Schedule {
         for tries in 0..=settled {
             let schedule = self.filter(|row| row.waits == WaitReason::BackOff && row.tries == tries);
             let later = if tries == settled { " or later" } else { "" };
-            let why = format!("{} pause after attempt {tries}{later}", exact(delay(tries)));
+            let why = format!("{} backoff after attempt {tries}{later}", exact(delay(tries)));
             lines.push(DelayRow { why, delay: Some(delay(tries)), schedule });
         }
-        let why = "scheduled by the service or a person".to_owned();
+        let why = "scheduled by the service or an operator".to_owned();
         lines.push(DelayRow { why, delay: None, schedule: self.waiting(WaitReason::Planned) });
         lines.retain(|line| line.schedule.count() > 0);
         lines
@@ -122,57 +124,62 @@ impl Schedule {
 
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
-    Column::new("scheduled", "how many messages run later by themselves")
+    Column::new("scheduled", "number of messages scheduled to run automatically")
         .right()
         .shows(|row| row.schedule.timed().count().into()),
-    Column::new("next", "when the first of them runs")
+    Column::new("next", "when the first one is due")
         .ahead()
         .shows(|row| row.schedule.timed().earliest().into()),
-    Column::new("latest", "when the last of them runs")
+    Column::new("latest", "when the last one is due")
         .ahead()
         .spare_last()
         .shows(|row| row.schedule.timed().latest().into()),
-    Column::new("back_off", "how many of them wait because they failed")
+    Column::new("back_off", "number waiting to retry after a failure")
         .right()
         .shows(|row| row.schedule.waiting(WaitReason::BackOff).count().into()),
-    Column::new("planned", "how many of them the service or a person scheduled")
+    Column::new("planned", "number scheduled by the service or an operator")
         .right()
         .shows(|row| row.schedule.waiting(WaitReason::Planned).count().into()),
-    Column::new("parked", "how many messages wait until somebody unparks them")
+    Column::new("parked", "number of parked messages, which won't run until unparked")
         .right()
         .shows(|row| row.schedule.waiting(WaitReason::Parked).count().into()),
-    Column::new("coalescing", "how many messages wait to be grouped; they continue by themselves")
+    Column::new("coalescing", "number of messages waiting to be grouped; no action needed")
         .right()
         .spare()
         .shows(|row| row.schedule.waiting(WaitReason::Coalescing).count().into()),
 ];
 
 const SPREAD: &[Field<BucketRow>] = &[
-    Column::new("due_in", "how long until they run").shows(|row| ahead_name(row.bucket).into()),
-    Column::new("count", "how many messages run then").right().shows(|row| row.schedule.count().into()),
+    Column::new("due_in", "time until the messages are due").shows(|row| ahead_name(row.bucket).into()),
+    Column::new("count", "number of messages due in this period")
+        .right()
+        .shows(|row| row.schedule.count().into()),
     Column::new("bar", "the count, as a bar")
         .drawn()
         .shows(|row| Cell::Bar(ratio(row.schedule.count(), row.greatest))),
-    Column::new("outbox", "those of the outbox")
+    Column::new("outbox", "number in the outbox")
         .right()
         .shows(|row| row.schedule.in_table(WorkTable::Outbox).count().into()),
-    Column::new("inbox", "those of the inbox")
+    Column::new("inbox", "number in the inbox")
         .right()
         .shows(|row| row.schedule.in_table(WorkTable::Inbox).count().into()),
-    Column::new("perspective", "perspective events")
+    Column::new("perspective", "number of perspective events")
         .right()
         .shows(|row| row.schedule.in_table(WorkTable::Perspective).count().into()),
 ];
 
 const DELAYS: &[Field<DelayRow>] = &[
-    Column::new("why", "the pause after a failed attempt, or scheduled by the service or a person")
+    Column::new("why", "backoff after a failed attempt, or scheduled by the service or an operator")
         .shows(|row| row.why.clone().into()),
-    Column::new("delay", "the pause: 30s times 2^attempts, 5m at most; null: they did not fail")
-        .spare()
-        .shows(|row| row.delay.into()),
-    Column::new("count", "how many messages").right().shows(|row| row.schedule.count().into()),
-    Column::new("next", "when the first of them runs").ahead().shows(|row| row.schedule.earliest().into()),
-    Column::new("latest", "when the last of them runs").ahead().shows(|row| row.schedule.latest().into()),
+    Column::new(
+        "delay",
+        "backoff delay: 30s times 2^attempts, at most 5m; null if the messages did not fail",
+    )
+    .spare()
+    .shows(|row| row.delay.into()),
+    Column::new("count", "number of messages").right().shows(|row| row.schedule.count().into()),
+    Column::new("next", "when the first one is due").ahead().shows(|row| row.schedule.earliest().into()),
+    Column::new("latest", "when the last one is due").ahead().shows(|row| row.schedule.latest().into()),
 ];
 
 pub static KIND: Kind<InService<Schedule>> = Kind {
@@ -181,24 +188,28 @@ pub static KIND: Kind<InService<Schedule>> = Kind {
     doc: "The messages of one service that are scheduled for later",
     columns: &[
         InService::SERVICE,
-        Column::new("scheduled", "how many messages run later by themselves")
+        Column::new("scheduled", "number of messages scheduled to run automatically")
             .shows(|schedule| schedule.timed().count().into()),
-        Column::new("next", "when the first of them runs")
+        Column::new("next", "when the first one is due")
             .ahead()
             .shows(|schedule| schedule.timed().earliest().into()),
-        Column::new("latest", "when the last of them runs")
+        Column::new("latest", "when the last one is due")
             .ahead()
             .shows(|schedule| schedule.timed().latest().into()),
-        Column::new("parked", "how many messages wait until somebody unparks them")
+        Column::new("parked", "number of parked messages, which won't run until unparked")
             .shows(|schedule| schedule.waiting(WaitReason::Parked).count().into()),
-        Column::new("coalescing", "how many messages wait to be grouped; they continue by themselves")
+        Column::new("coalescing", "number of messages waiting to be grouped; no action needed")
             .shows(|schedule| schedule.waiting(WaitReason::Coalescing).count().into()),
-        Column::nested("tables", "the same for each work table", &TABLES)
+        Column::nested("tables", "breakdown by work table", &TABLES)
             .shows(|schedule| Rows::of(TABLES, schedule.tables()).into()),
-        Column::nested("spread", "when they run", &SPREAD)
+        Column::nested("spread", "breakdown by due time", &SPREAD)
             .shows(|schedule| Rows::of(SPREAD, schedule.spread()).into()),
-        Column::nested("delays", "why they wait, without the parked and the grouped ones", &DELAYS)
-            .shows(|schedule| Rows::of(DELAYS, schedule.delays()).into()),
+        Column::nested(
+            "delays",
+            "breakdown by reason for waiting, excluding parked and coalescing messages",
+            &DELAYS,
+        )
+        .shows(|schedule| Rows::of(DELAYS, schedule.delays()).into()),
     ],
     id: "service",
     shape: Shape::Record,

@@ -36,51 +36,51 @@ const MAX_INPUT_BYTES: u64 = 16 * 1024 * 1024;
 
 #[derive(Args, Clone, Debug)]
 pub struct Classify {
-    /// Messages, dead letters, events or operations; `-` reads them from standard input, one a line
+    /// IDs of messages, dead letters, events or operations; `-` reads them from standard input, one per line
     #[arg(value_name = "ID", required_unless_present = "stdin", conflicts_with = "stdin")]
     ids: Vec<String>,
-    /// Judge the error text on standard input, without a database
+    /// Classify error text from standard input, without connecting to a database
     #[arg(long)]
     stdin: bool,
     #[command(flatten)]
     facts: ErrorFacts,
-    /// Time after which the message is of no use
-    #[arg(long, value_name = "TIME", help_heading = "What else is known")]
+    /// Time after which the message is no longer useful
+    #[arg(long, value_name = "TIME", help_heading = "Additional context")]
     deadline: Option<String>,
-    /// State of the circuit breaker of the service that it calls
-    #[arg(long, value_enum, value_name = "STATE", help_heading = "What else is known")]
+    /// Circuit breaker state of the downstream service
+    #[arg(long, value_enum, value_name = "STATE", help_heading = "Additional context")]
     breaker: Option<BreakerState>,
-    /// Until when the breaker stays open
-    #[arg(long, value_name = "TIME", help_heading = "What else is known")]
+    /// Time until which the circuit breaker stays open
+    #[arg(long, value_name = "TIME", help_heading = "Additional context")]
     breaker_until: Option<String>,
 }
 
 // Facts about an error text on standard input. For a stored message they come from its row.
 #[derive(Args, Clone, Debug)]
-#[command(next_help_heading = "What else is known")]
+#[command(next_help_heading = "Additional context")]
 struct ErrorFacts {
-    /// Failure reason of the service, by name or number
+    /// Failure reason reported by the service, by name or number
     #[arg(long, value_name = "REASON", requires = "stdin", value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
     failure_reason: Option<FailureReason>,
-    /// Message type; for a projection its name
+    /// Message type, or the name of the projection
     #[arg(long = "type", value_name = "TYPE", requires = "stdin")]
     message_type: Option<String>,
-    /// How often it was tried
+    /// Number of attempts so far
     #[arg(long, value_name = "N", requires = "stdin", value_parser = at_least(0_i32))]
     attempts: Option<i32>,
-    /// How often the message failed with this error besides these attempts
+    /// Number of earlier failures with this error, not counting --attempts
     #[arg(long, value_name = "N", requires = "stdin", value_parser = at_least(0_u32))]
     seen_before: Option<u32>,
 }
 
-/// Where a breaker stands.
+/// The state of a circuit breaker.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum BreakerState {
-    /// It lets everything through
+    /// All calls are allowed
     Closed,
-    /// It lets single calls through, to see
+    /// Only trial calls are allowed
     HalfOpen,
-    /// It lets nothing through
+    /// No calls are allowed
     Open,
 }
 
@@ -93,8 +93,10 @@ impl Place {
     /// Suggests the command that shows what happens to the message next.
     fn next(&self) -> Vec<Step> {
         let (service, step) = match self {
-            Self::Row(service, _, id) => (service, ("why it does not move", command!("stream blocked {id}"))),
-            Self::Letter(service, id) => (service, ("what a replay would do", command!("dlq show {id}"))),
+            Self::Row(service, _, id) => {
+                (service, ("see why it is blocked", command!("stream blocked {id}")))
+            }
+            Self::Letter(service, id) => (service, ("see what a replay would do", command!("dlq show {id}"))),
         };
         vec![(step.0, step.1.of(service.as_str()))]
     }
@@ -110,9 +112,9 @@ enum Place {
 impl Classify {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.breaker_until.is_some() && self.breaker.is_some_and(|state| state != BreakerState::Open) {
-            return Err(Error::usage("--breaker-until is for a breaker that is open"));
+            return Err(Error::usage("--breaker-until only applies to an open circuit breaker"));
         }
-        context.settings.judge.known("how errors are to be judged")?;
+        context.settings.judge.known("how to classify errors")?;
         // Reject a malformed time before any work is done. Only the syntax matters here, so any clock will do.
         self.times(Instant::from_unix_micros(0))?;
         if self.stdin { self.of_stdin(context) } else { self.of_ids(context).await }
@@ -153,11 +155,11 @@ impl Classify {
             ..Case::of(Some(&text[..end]), context.now())
         };
         if case.error.is_none() && case.reason.is_none() {
-            return Err(Error::usage("there is no error text on standard input")
-                .hint("pipe the text into the command, or give --failure-reason"));
+            return Err(Error::usage("no error text on standard input")
+                .hint("pipe in the error text, or pass --failure-reason"));
         }
         if end < text.len() {
-            context.console.note("only the first 4,000 characters are judged, as everywhere");
+            context.console.note("classification only uses the first 4,000 characters of an error");
         }
         let row = Classification::of(context.settings.judge.shown(), &case);
         context.emit(&KIND, &[row], &Summary::new())
@@ -166,7 +168,7 @@ impl Classify {
     async fn of_ids(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let named = IdArgs { ids: self.ids.clone() }.read(context.console)?;
         let mut unknown: Vec<String> =
-            named.malformed.iter().map(|word| format!("'{word}' is not an id")).collect();
+            named.malformed.iter().map(|word| format!("'{word}' is not a valid ID")).collect();
         let (mut rows, mut seen, mut any_known) = (Vec::new(), BTreeSet::new(), false);
         let mut steps: Vec<Step> = Vec::new();
         for id in named.ids {
@@ -186,9 +188,7 @@ impl Classify {
             };
             any_known = true;
             if found.is_empty() {
-                context
-                    .console
-                    .note(&format!("{id} has no work row and no dead letter: there is nothing to judge"));
+                context.console.note(&format!("nothing to classify: {id} has no work row or dead letter"));
             }
             if steps.is_empty() {
                 steps = found.first().map(|row| row.place.next()).unwrap_or_default();
@@ -322,7 +322,7 @@ impl Classification {
     fn why(&self) -> &str {
         match &self.judgement {
             Some(judgement) => &judgement.why,
-            None => "nothing has failed as far as is known",
+            None => "no known failure",
         }
     }
 }
@@ -336,15 +336,15 @@ fn breaker_name(breaker: Breaker) -> &'static str {
 }
 
 const TRIED: &[Field<TriedRule>] = &[
-    Column::new("rule", "a rule, in the order in which they are tried, up to the one that decides")
+    Column::new("rule", "rule name; rules are listed in evaluation order, up to the one that matched")
         .shows(|tried| tried.rule.clone().into()),
-    Column::new("configured", "whether it is one of the configuration")
+    Column::new("configured", "whether the rule comes from the configuration")
         .shows(|tried| tried.configured.into()),
-    Column::new("verdict", "what it decided; null where it does not hold")
+    Column::new("verdict", "the rule's verdict; null if it did not match")
         .shows(|tried| tried.judgement.as_ref().map(|judgement| judgement.verdict.name()).into()),
     Column::new(
         "about",
-        "why it holds, or what it is about; of a rule of the configuration the condition that does not hold",
+        "why the rule matched, or what it covers; for a configured rule, the condition that did not match",
     )
     .whole()
     .shows(|tried| tried.judgement.as_ref().map_or(&tried.about, |judgement| &judgement.why).as_str().into()),
@@ -353,51 +353,51 @@ const TRIED: &[Field<TriedRule>] = &[
 pub static KIND: Kind<Classification> = Kind {
     name: "classification",
     version: 1,
-    doc: "The verdict on one error: of a work row, a dead letter, or a text",
+    doc: "The verdict for one error from a work row, a dead letter or standard input",
     columns: &[
         Column::service().shows(|row| row.service.clone().into()),
-        Column::new("verdict", "retry, compensate, quarantine, probe or page; null where nothing has failed")
+        Column::new("verdict", "retry, compensate, quarantine, probe or page; null if nothing has failed")
             .shows(|row| row.judgement.as_ref().map(|judgement| judgement.verdict.name()).into()),
-        Column::new("rule", "the rule that decided").shows(|row| rule_cell(row.judgement.as_ref())),
-        Column::new("why", "why it holds, in words").shows(|row| row.why().into()),
-        Column::new("table", "the work table of the row, or where the dead letter came from")
+        Column::new("rule", "the rule that matched").shows(|row| rule_cell(row.judgement.as_ref())),
+        Column::new("why", "why the rule matched").shows(|row| row.why().into()),
+        Column::new("table", "the row's work table, or the dead letter's source table")
             .shows(|row| row.table.clone().into()),
-        Column::new("message_id", "the message (event_work_id of a perspective event)")
+        Column::new("message_id", "message ID (event_work_id for a perspective event)")
             .shows(|row| row.message_id.into()),
-        Column::new("dead_letter_id", "the dead letter; null for a work row")
+        Column::new("dead_letter_id", "dead letter ID; null for a work row")
             .shows(|row| row.dead_letter_id.into()),
-        Column::new("message_type", "message type; the perspective of a projection")
+        Column::new("message_type", "message type, or the perspective name for a projection")
             .shows(|row| row.message_type.clone().into()),
-        Column::new("failure_reason", "the service's reason")
+        Column::new("failure_reason", "failure reason reported by the service")
             .shows(|row| row.reason.map(|reason| reason.to_string()).into()),
         Column::new("status", "the HTTP-like status in the error text")
             .shows(|row| row.status.map(i32::from).into()),
-        Column::new("exceptions", "the exception types in it, the innermost first")
+        Column::new("exceptions", "exception types in the error text, innermost first")
             .shows(|row| (!row.exceptions.is_empty()).then(|| row.exceptions.clone()).into()),
-        Column::new("signature", "its signature").shows(|row| row.signature.clone().into()),
-        Column::new("error", "its first line").shows(|row| row.error.clone().into()),
-        Column::new("attempts", "how often it was tried; failures of a projection, where they are counted")
+        Column::new("signature", "error signature").shows(|row| row.signature.clone().into()),
+        Column::new("error", "first line of the error").shows(|row| row.error.clone().into()),
+        Column::new("attempts", "number of attempts; for a projection, the number of failures, if tracked")
             .shows(|row| row.attempts.into()),
-        Column::new("attempts_enough", "so many attempts at a transient error are enough")
+        Column::new("attempts_enough", "maximum attempts for a transient error")
             .shows(|row| row.limits.attempts.into()),
         ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
         Column::new(
             "seen",
-            "how often the message is counted as having failed with this error: the attempts of this row, which keeps only its last error, and those of the message's other dead letters from the same table that have the same signature, also of those that we replayed and the service has deleted since",
+            "number of failures attributed to this error: the attempts of this row (which keeps only its last error) plus those of the message's other dead letters with the same table and signature, including any that whizbang replayed and the service has since deleted",
         ).shows(|row| row.seen.into()),
-        Column::new("seen_is_poison", "so many times the same error are poison")
+        Column::new("seen_is_poison", "number of identical failures at which a message counts as poison")
             .shows(|row| row.limits.same_error.into()),
-        Column::new("after_retries", "what follows when a transient error is past its deadline")
+        Column::new("after_retries", "what to do when a transient error is past its deadline")
             .shows(|row| row.limits.after_retries.name().into()),
         Column::new(
             "observation_count",
-            "how often the message arrived, where the service counts it; a duplicate is no failure, so it decides nothing",
+            "number of times the message was received, if the service tracks it; duplicates are not failures and don't affect the verdict",
         ).shows(|row| row.arrivals.into()),
-        Column::new("deadline", "when it is too late, where it was given").ahead()
+        Column::new("deadline", "the deadline, if specified").ahead()
             .shows(|row| row.deadline.into()),
-        Column::new("breaker", "closed, half-open or open, where it was given")
+        Column::new("breaker", "closed, half-open or open, if specified")
             .shows(|row| row.breaker.map(breaker_name).into()),
-        Column::nested("rules", "the rules that were tried", &TRIED)
+        Column::nested("rules", "the rules that were evaluated", &TRIED)
             .shows(|row| (!row.rules.is_empty()).then(|| Rows::of(TRIED, &row.rules)).into()),
     ],
     id: "message_id",

@@ -15,7 +15,7 @@ pub fn choose(context: &mut Context<'_>, for_people: bool) -> Result<()> {
     let rows = match context.env.var("WHIZBANG_QUICK_ROWS").map(str::parse::<i32>) {
         None => ROWS,
         Some(Ok(rows)) if rows >= 10 => rows,
-        Some(_) => return Err(Error::config("WHIZBANG_QUICK_ROWS must be a number, 10 or more")),
+        Some(_) => return Err(Error::config("WHIZBANG_QUICK_ROWS must be a number of at least 10")),
     };
     context.store.set_depth(Depth::Bounded(rows));
     Ok(())
@@ -31,9 +31,8 @@ pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
     let would_help =
         context.store.depth() == Depth::Complete && !context.globals.output.quick && !needs_all_rows(context);
     match error.status() {
-        ExitStatus::Timeout if would_help => {
-            error.hint("if a table is very large, `--quick` reads a part of it and says what it left out")
-        }
+        ExitStatus::Timeout if would_help => error
+            .hint("for very large tables, use `--quick` to read only some rows and report what was skipped"),
         _ => error,
     }
 }
@@ -42,7 +41,7 @@ pub fn suggest_quick(context: &Context<'_>, error: Error) -> Error {
 pub fn warning(context: &Context<'_>) -> Option<String> {
     let left_out = context.store.left_out().join("; ");
     (!left_out.is_empty()).then(|| {
-        format!("left out to answer quickly: {left_out}. Read each count as \"at least\"; `--thorough` reads everything")
+        format!("skipped for speed: {left_out}. Counts are lower bounds; use `--thorough` to read everything")
     })
 }
 

@@ -8,6 +8,7 @@ use crate::context::Context;
 use crate::domain::filter::MessageFilter;
 use crate::domain::histogram::{Group, Histogram};
 use crate::domain::printed::{Command, quote};
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::view::{Cell, Column, Field, InService, Kind, Shape, Summary};
@@ -15,7 +16,7 @@ use crate::view::{Cell, Column, Field, InService, Kind, Shape, Summary};
 #[derive(Args, Clone, Copy, Debug)]
 #[command(next_help_heading = "Page")]
 pub struct GroupFlags {
-    /// Groups at the most
+    /// Maximum number of groups
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u32))]
     pub limit: u32,
 }
@@ -36,32 +37,32 @@ pub const fn kind(name: &'static str, doc: &'static str) -> Kind<InService<Bar>>
 
 const COLUMNS: &[Field<InService<Bar>>] = &[
     InService::SERVICE,
-    Column::new("group", "what the rows of the group share, as text; null where they lack it")
+    Column::new("group", "the group's value, as text; null for rows without one")
         .shows(|bar| bar.group.key.clone().into()),
     Column::new("count", "rows in the group").right().shows(|bar| bar.group.count.into()),
-    Column::new("share", "share of all rows of the service that were counted, between 0 and 1").right()
+    Column::new("share", "fraction of the service's counted rows, from 0 to 1").right()
         .shows(|bar| Cell::Share(ratio(bar.group.count, bar.total))),
-    Column::new("bar", "the count against the greatest one").drawn()
+    Column::new("bar", "the count relative to the largest group").drawn()
         .shows(|bar| Cell::Bar(ratio(bar.group.count, bar.greatest))),
     Column::new("oldest", "time of the group's oldest row").shows(|bar| bar.group.oldest.into()),
     Column::new("newest", "time of the group's newest row").shows(|bar| bar.group.newest.into()),
     Column::new(
         "example",
-        "with by = signature: the first error's type and message, ids and numbers taken out",
+        "when grouping by signature, the first error's type and message with IDs and numbers removed",
     )
         .shows(|bar| bar.group.example.clone().into()),
     Column::new(
         "needs_you",
-        "of dead letters: how many wait for a person, for nobody has decided and the service does not put them back by itself",
+        "number of dead letters that need a decision because no operator has made one and the service won't recover them automatically",
     )
     .right()
         .shows(|bar| bar.group.needs_you.into()),
 ];
 
 const SUMMARY: &[(&str, &str)] = &[
-    ("by", "what the rows are grouped by"),
-    ("groups", "how many groups there are, shown or not"),
-    ("total", "how many rows were counted in all groups"),
+    ("by", "the field that rows are grouped by"),
+    ("groups", "total number of groups, including those not shown"),
+    ("total", "total number of rows in all groups"),
 ];
 
 /// Prints one histogram per schema.
@@ -106,15 +107,16 @@ pub fn print(
     let status = context.emit(kind, &rows, &summary)?;
     if shown_groups < groups {
         context.console.note(&format!(
-            "{} more groups with {} rows are not shown; --limit shows more",
+            "more groups not shown: {} (rows: {}); raise --limit to see them",
             groups - shown_groups,
             total - shown_rows
         ));
     }
     if let Some(count) = without_tenant {
-        context
-            .console
-            .note(&format!("- stands for {count} messages that name no tenant: whose they are is not known"));
+        context.console.note(&format!(
+            "`-` stands for {} with an unknown tenant",
+            counted(count, "message", "messages")
+        ));
     }
     if let Some(note) = filter.note_when_nothing_found().filter(|_| total == 0) {
         context.console.note(note);

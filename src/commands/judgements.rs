@@ -73,17 +73,17 @@ pub fn attempts_used_up_cell(judgement: Option<&Judgement>) -> Cell {
 
 pub const VERDICT: Column = Column::new(
     "verdict",
-    "what is to be done about its error: retry, compensate, quarantine, probe or page; null where nothing has failed",
+    "recommended action for the error: retry, compensate, quarantine, probe or page; null if nothing has failed",
 )
 .wide().needs(Lookup::Verdict);
 
 /// This is a column of its own because running out of attempts does not change the verdict.
 pub const ATTEMPTS_USED_UP: Column = Column::new(
     "attempts_used_up",
-    "whether it was tried as often as is enough for a transient error; null where nothing has failed",
+    "whether the maximum attempts for a transient error were reached; null if nothing has failed",
 )
 .wide()
 .needs(Lookup::Verdict);
 
 pub const RULE: Column =
-    Column::new("rule", "the rule that decided the verdict").wide().needs(Lookup::Verdict);
+    Column::new("rule", "the rule that determined the verdict").wide().needs(Lookup::Verdict);

@@ -24,10 +24,10 @@ const LARGEST_PORTION: u64 = 1_000;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Page")]
 pub struct PageFlags {
-    /// Rows at the most
+    /// Maximum number of rows
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u64))]
     pub limit: u64,
-    /// Go on after this cursor, which the page before printed
+    /// Continue from the cursor printed by the previous page
     // A cursor may begin with a time before 2000, which is a negative number.
     #[arg(long, value_name = "CURSOR", allow_hyphen_values = true)]
     pub after: Option<Cursor>,
@@ -130,12 +130,13 @@ pub trait List {
 
 /// Fetches and prints a list. A cursor of another list or sort order is a usage error.
 pub async fn run<L: List>(context: &mut Context<'_>, list: &mut L, flags: &PageFlags) -> Result<ExitStatus> {
-    let mut after = flags.after.as_ref().map(Cursor::decode::<L::Key>).transpose().map_err(|error| {
-        Error::usage(error.to_string()).hint("give the cursor that this same list printed")
-    })?;
+    let mut after =
+        flags.after.as_ref().map(Cursor::decode::<L::Key>).transpose().map_err(|error| {
+            Error::usage(error.to_string()).hint("use a cursor printed by this same list")
+        })?;
     if after.as_ref().is_some_and(|(place, _)| !list.in_order(place)) {
-        return Err(Error::usage("the cursor belongs to another order of this list")
-            .hint("give the same --sort as for the page that printed it"));
+        return Err(Error::usage("the cursor was created with a different sort order")
+            .hint("use the same --sort as for the previous page"));
     }
     let shown = context.console.layout().shown(list.kind())?;
     let prefix = context.cursor_prefix();

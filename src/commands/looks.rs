@@ -1,6 +1,6 @@
 //! Records who saw the contents of messages. Any code that outputs a body reports it here first.
 //!
-//! If a look cannot be recorded, the command warns and shows the contents anyway.
+//! If a view cannot be recorded, the command warns and shows the contents anyway.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,10 +20,11 @@ use crate::store::Request;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
 pub struct LookFlags {
-    /// Why you look. Production keeps a record of who saw which message; `whizbang policy show` says where else [env: WHIZBANG_REASON]
+    /// Reason for viewing. Views are recorded in the audit log in production; `whizbang policy show` says where else
+    /// [env: WHIZBANG_REASON]
     #[arg(long = "reason", id = "look_reason", value_name = "TEXT")]
     pub reason: Option<String>,
-    /// Ticket of the incident, for the same record [env: WHIZBANG_TICKET]
+    /// Incident ticket to record in the audit log [env: WHIZBANG_TICKET]
     #[arg(long = "ticket", id = "look_ticket", value_name = "TEXT")]
     pub ticket: Option<String>,
 }
@@ -58,7 +59,7 @@ impl ViewedMessages {
         known.extend(ids);
     }
 
-    /// Records one look for each service.
+    /// Records one view for each service.
     pub async fn record(self, context: &mut Context<'_>, why: &ActionReason) {
         for (service, (messages, ids)) in self.0 {
             record(context, why, &service, json!({"ids": ids}), Some(messages)).await;
@@ -66,7 +67,7 @@ impl ViewedMessages {
     }
 }
 
-/// Records a look if the policy requires it, and warns if that fails.
+/// Records a view if the policy requires it, and warns if that fails.
 ///
 /// `selection` is what was asked for, as `ids` or `filter`. `messages` is their number, if known.
 pub async fn record(
@@ -82,12 +83,14 @@ pub async fn record(
         Err(error) => Err(error),
     };
     let Err(error) = recorded else { return };
-    // Without our schema the default policy applies, which records looks only in production.
+    // Without the `whizbang_operator` schema the default policy applies, which records views only in production.
     if error.status() == ExitStatus::Schema && !context.settings.is_production() {
         return;
     }
     let hint = error.hints().first().map(|hint| format!("; {hint}")).unwrap_or_default();
-    context.console.warn(&format!("this look is not recorded: {}{hint}", error.with_causes()));
+    context
+        .console
+        .warn(&format!("this view was not recorded in the audit log: {}{hint}", error.with_causes()));
 }
 
 fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Result<Request> {
@@ -104,7 +107,7 @@ fn request(context: &Context<'_>, why: &ActionReason, selection: Value) -> Resul
     })
 }
 
-/// Says how many messages a recorded look covered.
+/// Says how many messages a recorded view covered.
 pub fn count(selection: &Value) -> String {
     match selection["messages"].as_u64() {
         Some(messages) => format!("{messages} seen"),
@@ -112,7 +115,7 @@ pub fn count(selection: &Value) -> String {
     }
 }
 
-/// Says which messages a recorded look covered.
+/// Says which messages a recorded view covered.
 pub fn describe_selection(selection: &Value) -> String {
     match selection["ids"].as_array() {
         Some(ids) => {

@@ -512,10 +512,10 @@ fn the_tour_waits_for_its_reader_on_a_terminal() {
     demo.run(&["demo", "start"]).expect_status(0);
     let program = Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path()).args(["demo"]);
     let mut tour = program.spawn_on_terminal();
-    tour.expect("q: end the tour");
+    tour.expect("q to quit");
     tour.send("\r");
     tour.expect("stream blocked");
-    tour.expect("q: end the tour");
+    tour.expect("q to quit");
     tour.send("q");
     let ended = tour.finish().expect_status(0);
     assert!(

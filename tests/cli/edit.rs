@@ -335,7 +335,7 @@ async fn a_body_that_is_not_json_can_be_edited_again(db: TestDatabase) {
     for (again, status) in [(false, 5), (true, 0)] {
         let editor = editor(script);
         let mut terminal = on_terminal(&db, id, &editor).spawn_on_terminal();
-        terminal.expect("the body is no JSON");
+        terminal.expect("the body is not valid JSON");
         terminal.expect("edit it again?");
         terminal.send(if again { "y" } else { "n" });
         if again {

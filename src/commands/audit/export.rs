@@ -14,7 +14,7 @@ const CHUNK: i64 = 100;
 
 #[derive(Args, Clone, Debug)]
 pub struct Export {
-    /// Only records written since this time, such as `2h`
+    /// Export only entries written since this time, such as `2h`
     #[arg(long, alias = "newer-than", value_name = "TIME|DURATION")]
     since: Option<String>,
 }
@@ -52,17 +52,18 @@ fn hex(bytes: &[u8]) -> String {
 pub static KIND: Kind<Record> = Kind {
     name: "audit-records",
     version: 1,
-    doc: "One record of the audit; each holds the hash of the one before it",
+    doc: "One audit log entry, chained to the previous entry by its hash",
     columns: &[
-        Column::new("sequence", "its number; the first is 1").right().shows(|record| record.sequence.into()),
-        Column::new("recorded_at", "when it was written").shows(|record| record.recorded_at.into()),
-        Column::new("operation_id", "the operation it is about").shows(|record| record.operation_id.into()),
-        Column::new("previous_hash", "the hash of the record before it, hexadecimal")
+        Column::new("sequence", "sequence number, starting at 1")
+            .right()
+            .shows(|record| record.sequence.into()),
+        Column::new("recorded_at", "when the entry was written").shows(|record| record.recorded_at.into()),
+        Column::new("operation_id", "ID of the related operation").shows(|record| record.operation_id.into()),
+        Column::new("previous_hash", "hash of the previous entry, in hexadecimal")
             .shows(|record| hex(&record.previous_hash).into()),
-        Column::new("hash", "sha256 over previous hash, sequence, newline and body, hexadecimal")
+        Column::new("hash", "SHA-256 of the previous hash, sequence, newline and body, in hexadecimal")
             .shows(|record| hex(&record.hash).into()),
-        Column::new("body", "what it says: the JSON text that was hashed")
-            .shows(|record| record.body.clone().into()),
+        Column::new("body", "the JSON text that was hashed").shows(|record| record.body.clone().into()),
     ],
     id: "operation_id",
     shape: Shape::List,

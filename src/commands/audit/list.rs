@@ -26,7 +26,7 @@ use crate::view::{Column, InService, Kind, Shape, Shown};
 pub struct List {
     #[command(flatten)]
     filter: FilterFlags,
-    /// Which changes come first, by the time at which they began
+    /// Sort order, by start time
     #[arg(long, value_enum, default_value_t, value_name = "ORDER", help_heading = "Page")]
     sort: TimeOrder,
     #[command(flatten)]
@@ -43,20 +43,20 @@ struct FilterFlags {
     /// Changes made before this time
     #[arg(long, alias = "older-than", value_name = "TIME|DURATION")]
     until: Option<String>,
-    /// Who made the change; `*` and `?` match any characters
+    /// Changes made by this actor; supports `*` and `?` wildcards
     // This shadows the global `--actor`, which a read-only command does not need.
     #[arg(id = "actor", long = "actor", value_name = "GLOB")]
     actor: Option<String>,
-    /// What was done, such as `replay`
+    /// Changes of this kind, such as `replay`
     #[arg(long = "action", value_name = "ACTION", value_parser = PossibleValuesParser::new(Action::ALL.iter().map(|action| action.name())))]
     actions: Vec<String>,
-    /// The message, dead letter, stream or operation that was changed
+    /// Changes to this message, dead letter, stream or operation
     #[arg(long, value_name = "ID", value_parser = parse_uuid)]
     target: Option<Uuid>,
-    /// The ticket; `*` and `?` match any characters
+    /// Changes with this ticket; supports `*` and `?` wildcards
     #[arg(long, value_name = "GLOB")]
     ticket: Option<Glob>,
-    /// How the change ended
+    /// Changes in this state
     #[arg(long = "state", value_name = "STATE", value_parser = ["awaiting-approval", "planned", "running", "settled", "refused", "failed", "cancelled"])]
     states: Vec<String>,
 }
@@ -79,10 +79,11 @@ impl List {
             ticket: flags.ticket,
             states: flags.states,
         };
-        let mut changes = Operations::new(context, filter, self.sort, "No recorded change matches.");
+        let mut changes =
+            Operations::new(context, filter, self.sort, "No matching changes in the audit log.");
         let status = listing::run(context, &mut changes, &self.page).await?;
         if changes.showed_own {
-            context.next_step("to take back your last change", &command!("undo"));
+            context.next_step("to undo your last change", &command!("undo"));
         }
         Ok(status)
     }
@@ -99,7 +100,7 @@ pub async fn operations(
         Scope::Only | Scope::All => Vec::new(),
     };
     let filter = OperationFilter { services, states, ..OperationFilter::default() };
-    let empty_note = "No operation waits for an approval, is planned or under way.";
+    let empty_note = "No operations are awaiting approval, planned or running.";
     let mut open = Operations::new(context, filter, TimeOrder::Newest, empty_note);
     let status = listing::run(context, &mut open, page).await?;
     if let Some((id, state)) = open.unfinished {
@@ -110,10 +111,10 @@ pub async fn operations(
 
 /// Suggests how to continue or cancel an unfinished operation.
 fn steps_to_finish(id: Uuid, state: &str) -> [Step; 2] {
-    let end = ("end it", command!("operation cancel {id}"));
+    let end = ("cancel", command!("operation cancel {id}"));
     match state {
-        "running" => [("go on", command!("operation resume {id}")), end],
-        "planned" => [("do it", command!("operation apply {id}")), end],
+        "running" => [("resume", command!("operation resume {id}")), end],
+        "planned" => [("apply", command!("operation apply {id}")), end],
         _ => [("approve", command!("operation approve {id}")), end],
     }
 }
@@ -167,17 +168,17 @@ fn details(row: &Operation) -> Vec<String> {
     let ticket = row.ticket.as_ref().map(|ticket| format!(" ({ticket})")).unwrap_or_default();
     let items = (row.state != "settled" && row.matched > 0).then(|| counts(row));
     let error = row.error.as_deref().map(|error| format!("error: {}", first_line(error)));
-    let takes_back = row.parameters["operation"].as_str().filter(|_| row.action == Action::Undo.name());
-    let takes_back = takes_back.map(|operation| format!("takes back {operation}"));
+    let undoes = row.parameters["operation"].as_str().filter(|_| row.action == Action::Undo.name());
+    let undoes = undoes.map(|operation| format!("undoes {operation}"));
     let undone = row.undone.map(|undone| match undone >= row.done {
-        true => "taken back since".to_owned(),
-        false => format!("{undone} of {} taken back since", row.done),
+        true => "later undone".to_owned(),
+        false => format!("{undone} of {} later undone", row.done),
     });
     let repair = row.parameters["repair"].as_str().filter(|_| row.action == Action::Reconcile.name());
     let repair = repair.map(|repair| format!("repair: {repair}"));
     let more = command!("audit show {}", row.operation_id).line();
     let reason = format!("{}{ticket}", row.reason);
-    [Some(reason), repair, items, error, takes_back, undone, Some(more)].into_iter().flatten().collect()
+    [Some(reason), repair, items, error, undoes, undone, Some(more)].into_iter().flatten().collect()
 }
 
 /// An operation's start time and id.
@@ -242,59 +243,59 @@ pub struct OperationLine {
 pub static KIND: Kind<InService<OperationLine>> = Kind {
     name: "operations",
     version: 1,
-    doc: "One operation: a change of one or more items, with who made it and why",
+    doc: "One operation: a change to one or more items, with who made it and why",
     columns: &[
-        Column::new("operation_id", "the operation").wide()
+        Column::new("operation_id", "operation ID").wide()
             .shows(|line| line.operation.operation_id.into()),
-        Column::new("started_at", "when it began")
+        Column::new("started_at", "start time")
             .shows(|line| line.operation.started_at.into()),
-        Column::new("actor", "who did it")
+        Column::new("actor", "who ran the operation")
             .shows(|line| line.operation.actor.clone().into()),
-        Column::new("action", "what was done")
+        Column::new("action", "the action performed")
             .shows(|line| line.operation.action.clone().into()),
-        Column::new("result", "what became of its items").drawn()
+        Column::new("result", "summary of the item results").drawn()
             .shows(|line| result(&line.operation).into()),
         Column::new(
             "state",
-            "awaiting-approval, planned, running, settled (it ended), refused (nothing was changed), failed or cancelled",
+            "awaiting-approval, planned, running, settled (finished), refused (nothing was changed), failed or cancelled",
         )
         .wide()
         .shows(|line| line.operation.state.clone().into()),
-        Column::new("matched", "how many items it was about: done + skipped + failed + pending").wide().right()
+        Column::new("matched", "total number of items: done + skipped + failed + pending").wide().right()
             .shows(|line| line.operation.matched.into()),
-        Column::new("done", "how many items were changed").wide().right()
+        Column::new("done", "number of items changed").wide().right()
             .shows(|line| line.operation.done.into()),
-        Column::new("first_item", "the first item, by the id that was given").wide()
+        Column::new("first_item", "ID of the first item, as entered").wide()
             .shows(|line| line.operation.first_item.clone().into()),
-        Column::new("reason", "why").wide()
+        Column::new("reason", "reason for the change").wide()
             .shows(|line| line.operation.reason.clone().into()),
-        Column::new("ticket", "the ticket of the incident").wide()
+        Column::new("ticket", "incident ticket").wide()
             .shows(|line| line.operation.ticket.clone().into()),
-        Column::new("service", "the schema of the service").wide()
+        Column::new("service", "service schema").wide()
             .shows(|line| line.operation.service.clone().into()),
-        Column::new("skipped", "how many items were left alone because of their state").wide().right()
+        Column::new("skipped", "number of items skipped because of their state").wide().right()
             .shows(|line| line.operation.skipped.into()),
-        Column::new("failed", "how many items could not be changed").wide().right()
+        Column::new("failed", "number of items that could not be changed").wide().right()
             .shows(|line| line.operation.failed.into()),
-        Column::new("pending", "how many items were not looked at").wide().right()
+        Column::new("pending", "number of items not processed").wide().right()
             .shows(|line| line.operation.pending.into()),
-        Column::new("error", "what went wrong").wide()
+        Column::new("error", "error message").wide()
             .shows(|line| line.operation.error.clone().into()),
-        Column::new("settled_at", "when it ended").wide()
+        Column::new("settled_at", "end time").wide()
             .shows(|line| line.operation.settled_at.into()),
         Column::new("os_user", "the OS user").wide()
             .shows(|line| line.operation.os_user.clone().into()),
-        Column::new("host", "the host that it was done from").wide()
+        Column::new("host", "host the command ran on").wide()
             .shows(|line| line.operation.host.clone().into()),
         Column::new("database_role", "the database role").wide()
             .shows(|line| line.operation.database_role.clone().into()),
-        Column::new("tool_version", "the version of this program").wide()
+        Column::new("tool_version", "whizbang version").wide()
             .shows(|line| line.operation.tool_version.clone().into()),
-        Column::new("era", "the era of the service's schema").wide()
+        Column::new("era", "era (version family) of the service schema").wide()
             .shows(|line| line.operation.era.clone().into()),
-        Column::new("undone", "how many of the changed items were taken back since; null: none").wide().right()
+        Column::new("undone", "number of changed items that were later undone; null if none").wide().right()
             .shows(|line| line.operation.undone.into()),
-        Column::new("details", "why, whether it still holds, and how to see more").drawn()
+        Column::new("details", "the reason, whether the change was undone, and the command to see more").drawn()
             .shows(|line| line.with_details.then(|| details(&line.operation)).into()),
     ],
     id: "operation_id",

@@ -1,4 +1,4 @@
-//! `whizbang audit ..`: who did what to which message, and whether that record is intact.
+//! `whizbang audit ..`: who did what to which message, and whether the audit log is intact.
 
 pub mod changes;
 pub mod export;
@@ -15,15 +15,15 @@ use crate::error::Result;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Print the whole record, oldest first, to keep a copy elsewhere
+    /// Export the full audit log, oldest first
     Export(export::Export),
     /// List who changed what, when and why, newest first
     List(list::List),
-    /// Delete the old copies of changed rows from the record
+    /// Delete old saved rows from the audit log
     Prune(prune::Prune),
     /// Show what a change did to each message
     Show(show::Show),
-    /// Check that nobody altered the record
+    /// Verify that the audit log has not been altered
     Verify(verify::Verify),
 }
 

@@ -1,6 +1,7 @@
-//! `whizbang audit prune`: deletes the row images of old operations.
+//! `whizbang audit prune`: deletes the saved rows of old operations.
 //!
-//! The record still says who did what to which message and why. It also proves that it was intact when it was pruned.
+//! The audit log still says who did what to which message and why. It also proves that it was intact when it was
+//! pruned.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -14,6 +15,7 @@ use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
+use crate::domain::tools::text::counted;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
@@ -28,14 +30,15 @@ const PARTS: usize = 100;
 #[derive(Args, Clone, Debug)]
 #[command(
     mut_arg("break_glass", |arg| arg.hide(true)),
-    after_long_help = "For each changed row the record keeps a copy of the row before and after the change. This command deletes \
-                             old copies, so that the record does not grow for ever. `undo` can no longer take such a change back. \
-                             Who changed what, when and why stays in the record.\n\n\
-                             Copies that may still be needed stay: those of messages that wait or are dead, those of a purge \
-                             within its --keep, and those that an unfinished undo or restore uses."
+    after_long_help = "The audit log saves each changed row as it was before and after the change. This command deletes old \
+        saved rows to limit the size of the log. A pruned change can no longer be undone, but the log still shows \
+        who changed what, when and why.\n\nSaved rows that may still be needed are kept: rows of waiting or \
+        dead-lettered messages, rows of a purge that is still within its --keep period, and rows used by an \
+        unfinished undo or restore."
 )]
 pub struct Prune {
-    /// Delete the copies of changes that ended longer ago than this [default: `items` under [retention] in the configuration file]
+    /// Delete saved rows of changes that finished more than this long ago [default: `items` under [retention] in the
+    /// configuration file]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     older_than: Option<Duration>,
     #[command(flatten)]
@@ -56,22 +59,24 @@ impl Prune {
         let step = OneStep::new(context, Action::Prune, &self.change)?;
         let older_than = match self.older_than {
             None => {
-                let set = context.settings.retention_items.known("how long copies of rows are kept")?;
+                let set = context.settings.retention_items.known("how long saved rows are kept")?;
                 set.as_ref().map(|set| set.value)
             }
             given => given,
         };
         let Some(older_than) = older_than else {
-            return Err(Error::usage("this command has to know which copies are old").hint(
-                "give `--older-than 180d`, or write items = \"180d\" under [retention] in the configuration file",
+            return Err(Error::usage("no retention period is set").hint(
+                "pass `--older-than 180d`, or set items = \"180d\" under [retention] in the configuration file",
             ));
         };
         if older_than < LEAST_RETENTION {
-            return Err(Error::usage("copies of rows are kept for at least a day"));
+            return Err(Error::usage("saved rows must be kept for at least one day"));
         }
         let plan = context.store.read(async |tx| read_plan(tx, older_than).await).await?;
         for (why, images) in &plan.stay {
-            context.console.note(&format!("the copies of {images} items stay: {why}"));
+            context
+                .console
+                .note(&format!("keeping the saved rows of {}: {why}", counted(*images, "item", "items")));
         }
         let age = json!({"older_than_seconds": older_than.as_secs()});
         step.service(&plan.service)
@@ -104,7 +109,7 @@ async fn prune(
             if operations.is_empty() {
                 return error;
             }
-            error.hint("some copies are deleted already; run the command again for the rest")
+            error.hint("some saved rows were already deleted; run the command again to delete the rest")
         })?;
         operations.push(settled.operation_id);
     }
@@ -113,7 +118,7 @@ async fn prune(
         OneStep::report(context, Action::Prune, &Settled { operation_id, outcomes: outcomes_of(&done) })?;
     if operations.len() > 1 {
         let all = operations.iter().map(Uuid::to_string).collect::<Vec<_>>().join(" ");
-        context.console.note(&format!("this took {} operations: {all}", operations.len()));
+        context.console.note(&format!("pruned in {} operations: {all}", operations.len()));
     }
     Ok(if operations.is_empty() { context.status_of_list(0).into() } else { conclusion })
 }
@@ -134,7 +139,8 @@ async fn read_plan(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Plan> {
         for (images, part) in batch {
             let kept = needed.get(&part.key()).map_or(0, |items| items.len() as i64);
             if kept > 0 {
-                *plan.stay.entry("their messages wait or are dead".to_owned()).or_default() += kept;
+                *plan.stay.entry("their messages are waiting or dead-lettered".to_owned()).or_default() +=
+                    kept;
             }
             if *images > kept {
                 plan.parts.push((part.clone(), images - kept));
@@ -148,7 +154,7 @@ fn why_it_stays(code: Option<&str>) -> Option<String> {
     Some(match code? {
         "kept" => "`dlq restore` may need them".to_owned(),
         "in-use" => "an unfinished undo or restore uses them".to_owned(),
-        _ => format!("they differ from what was recorded; {} says more", command!("audit verify")),
+        _ => format!("they don't match the audit log; run {} for details", command!("audit verify")),
     })
 }
 
@@ -180,7 +186,7 @@ fn planned(parts: &[(Part, i64)]) -> Vec<Outcome> {
         }
     }
     let describe = |(outcome, images): (Outcome, i64)| Outcome {
-        message: format!("the copies of {images} items would be deleted"),
+        message: format!("would delete the saved rows of {}", counted(images, "item", "items")),
         ..outcome
     };
     outcomes.into_iter().map(describe).collect()
@@ -201,15 +207,19 @@ fn outcomes_of(pruned: &[PrunedPart]) -> Vec<Outcome> {
     }
     let describe = |(operation, images, kept, refused): (Uuid, i64, i64, Option<&str>)| {
         let stays = match (why_it_stays(refused), kept) {
-            (Some(why), _) => format!("; the others stay: {why}"),
+            (Some(why), _) => format!("; kept the rest: {why}"),
             (None, 0) => String::new(),
-            (None, kept) => format!("; {kept} stay, for their messages wait or are dead"),
+            (None, kept) => format!("; kept {kept} for waiting or dead-lettered messages"),
         };
         let result = if images > 0 { ItemResult::Done } else { ItemResult::Skipped };
         Outcome {
             code: refused.map(str::to_owned).filter(|_| images == 0),
             after: json!({"images": images, "kept": kept}),
-            ..Outcome::new(operation, result, format!("the copies of {images} items were deleted{stays}"))
+            ..Outcome::new(
+                operation,
+                result,
+                format!("deleted the saved rows of {}{stays}", counted(images, "item", "items")),
+            )
         }
     };
     sums.into_iter().map(describe).collect()

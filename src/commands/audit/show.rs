@@ -14,6 +14,7 @@ use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::order::TimeOrder;
 use crate::domain::printed::{command, quote};
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::ids::{IdArgs, status_of_shown};
@@ -23,25 +24,25 @@ use crate::store::record::retention::{self, Pruned};
 use crate::view::{Cell, Column, Field, Kind, Rows, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("ids", |arg| arg.help("Operations, or the messages, dead letters or streams that they changed; `-` reads ids from standard input")))]
+#[command(mut_arg("ids", |arg| arg.help("IDs of operations, or of the messages, dead letters or streams they changed; `-` reads IDs from standard input")))]
 pub struct Show {
     #[command(flatten)]
     ids: IdArgs,
-    /// Show at most N operations, the newest first
+    /// Show at most N operations, newest first
     #[arg(long, value_name = "N", default_value_t = 50, value_parser = at_least(1_u32))]
     limit: u32,
     /// Show at most N items of each operation
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = at_least(1_u32))]
     items: u32,
-    /// Show only the items with one of these results, with commas between them
+    /// Show only items with one of these results (comma-separated)
     #[arg(long = "result", value_name = "RESULT", value_delimiter = ',', value_parser = ["done", "skipped", "failed", "pending"])]
     results: Vec<String>,
-    /// Show the rows as they are stored, with the bodies of the messages and with secrets
+    /// Show rows as stored, including message bodies and secrets
     #[arg(long)]
     raw: bool,
     #[command(flatten)]
     look: LookFlags,
-    /// Print only the ids of the changed messages, one a line, for the next command
+    /// Print only the IDs of the changed messages, one per line
     #[arg(long, conflicts_with_all = ["items", "raw", "results"])]
     message_ids: bool,
 }
@@ -91,7 +92,7 @@ impl Show {
                 let hidden = asked.saturating_sub(items.len() as i64);
                 if hidden > 0 {
                     more.push(format!(
-                        "{} has {hidden} more items; `--items N` shows more",
+                        "operation {} has more items ({hidden} not shown); use `--items N` to see more",
                         operation.operation_id
                     ));
                 }
@@ -104,7 +105,10 @@ impl Show {
                 }
                 if let Some(pruned) = pruned {
                     let (id, images) = (operation.operation_id, pruned.images);
-                    more.push(format!("{id}: the rows of {images} items before and after were {pruned}"));
+                    more.push(format!(
+                        "{id}: the saved rows of {} were {pruned}",
+                        counted(images, "item", "items")
+                    ));
                 }
                 let items = items.into_iter().map(|item| ItemRow::new(item, &payload)).collect();
                 OperationRow { operation, items, pruned }
@@ -116,7 +120,7 @@ impl Show {
             context.console.note(&note);
         }
         if let Some(id) = undoable {
-            context.next_step("to take it back", &command!("undo {id}"));
+            context.next_step("to undo it", &command!("undo {id}"));
         }
         Ok(warn_of_unknown(context, status, any_known, &unknown))
     }
@@ -145,7 +149,7 @@ impl Show {
             .await
     }
 
-    /// The messages whose before-images are shown, for the record of who saw what.
+    /// The messages whose saved rows are shown, so that the view can be audited.
     fn exposed_messages(shown: &[RecordedOperation]) -> ViewedMessages {
         let mut seen = ViewedMessages::default();
         for RecordedOperation { operation, items, .. } in shown {
@@ -172,7 +176,7 @@ struct RecordedOperation {
     operation: Operation,
     items: Vec<Item>,
     pruned: Option<Pruned>,
-    /// Describes the approval by a second person, if one was needed.
+    /// Describes the approval, if one was needed.
     approval: Option<String>,
 }
 
@@ -182,7 +186,7 @@ pub struct OperationRow {
     pruned: Option<Pruned>,
 }
 
-/// An item whose images are redacted, unless `--raw` was given. The changes are worked out first, because redaction
+/// An item whose saved rows are redacted, unless `--raw` was given. The changes are worked out first, because redaction
 /// would hide some.
 struct ItemRow {
     item: Item,
@@ -219,10 +223,10 @@ fn warn_of_unknown(
     unknown: &[String],
 ) -> ExitStatus {
     for id in unknown {
-        context.console.warn(&format!("no recorded change is about {id}"));
+        context.console.warn(&format!("no changes found for {id} in the audit log"));
     }
     if !any_known && !unknown.is_empty() {
-        context.console.note(&format!("{} lists the recorded changes", command!("audit list")));
+        context.console.note(&format!("run {} to list recorded changes", command!("audit list")));
     }
     status_of_shown(status, any_known, !unknown.is_empty())
 }
@@ -245,25 +249,30 @@ fn command_line(argv: &[String]) -> String {
 }
 
 const ITEM: &[Field<ItemRow>] = &[
-    Column::new("id", "the id as it was given").whole().shows(|row| row.item.named.clone().into()),
+    Column::new("id", "the ID as entered").whole().shows(|row| row.item.named.clone().into()),
     Column::new("result", "done, skipped, failed or pending").shows(|row| row.item.result.clone().into()),
-    Column::new("code", "why it was not changed: a word for scripts")
+    Column::new("code", "machine-readable reason why the item was not changed")
         .shows(|row| row.item.code.clone().into()),
-    Column::new("message", "what was done, or why not").whole().shows(|row| row.item.message.clone().into()),
+    Column::new("message", "what was done, or why nothing was done")
+        .whole()
+        .shows(|row| row.item.message.clone().into()),
     Column::new("changes", "the columns that changed: before → after")
         .whole()
         .shows(|row| row.changes.clone().into()),
     Column::new("table", "outbox, inbox, perspective or broker")
         .shows(|row| row.item.source_table.clone().into()),
-    Column::new("message_id", "the message (event_work_id of a perspective event)")
+    Column::new("message_id", "message ID (event_work_id for a perspective event)")
         .wide()
         .shows(|row| row.item.message_id.into()),
-    Column::new("dead_letter_id", "the dead letter").wide().shows(|row| row.item.dead_letter_id.into()),
-    Column::new("stream_id", "the stream").wide().shows(|row| row.item.stream_id.into()),
-    Column::new("before", "the row as it was, without bodies and redacted unless --raw")
-        .wide()
-        .shows(|row| row.item.before.clone().filter(|image| !image.is_null()).into()),
-    Column::new("after", "what describes the row afterwards")
+    Column::new("dead_letter_id", "dead letter ID").wide().shows(|row| row.item.dead_letter_id.into()),
+    Column::new("stream_id", "stream ID").wide().shows(|row| row.item.stream_id.into()),
+    Column::new(
+        "before",
+        "the row before the change; bodies are omitted and secrets redacted unless --raw is used",
+    )
+    .wide()
+    .shows(|row| row.item.before.clone().filter(|image| !image.is_null()).into()),
+    Column::new("after", "the state of the row after the change")
         .wide()
         .shows(|row| row.item.after.clone().filter(|image| !image.is_null()).into()),
 ];
@@ -271,60 +280,56 @@ const ITEM: &[Field<ItemRow>] = &[
 pub static KIND: Kind<OperationRow> = Kind {
     name: "operation",
     version: 1,
-    doc: "One operation with what it did to each item",
+    doc: "One operation and its result for each item",
     columns: &[
-        Column::new("operation_id", "the operation").shows(|row| row.operation.operation_id.into()),
-        Column::new("action", "what was done").shows(|row| row.operation.action.clone().into()),
-        Column::new("state", "settled (it ended), refused (nothing was changed), failed or running")
+        Column::new("operation_id", "operation ID").shows(|row| row.operation.operation_id.into()),
+        Column::new("action", "the action performed").shows(|row| row.operation.action.clone().into()),
+        Column::new("state", "settled (finished), refused (nothing was changed), failed or running")
             .shows(|row| row.operation.state.clone().into()),
-        Column::new("service", "the schema of the service").shows(|row| row.operation.service.clone().into()),
-        Column::new("reason", "why").shows(|row| row.operation.reason.clone().into()),
-        Column::new("ticket", "the ticket of the incident").shows(|row| row.operation.ticket.clone().into()),
-        Column::new("actor", "who did it").shows(|row| row.operation.actor.clone().into()),
+        Column::new("service", "service schema").shows(|row| row.operation.service.clone().into()),
+        Column::new("reason", "reason for the change").shows(|row| row.operation.reason.clone().into()),
+        Column::new("ticket", "incident ticket").shows(|row| row.operation.ticket.clone().into()),
+        Column::new("actor", "who ran the operation").shows(|row| row.operation.actor.clone().into()),
         Column::new("os_user", "the OS user").wide().shows(|row| row.operation.os_user.clone().into()),
-        Column::new("host", "the host that it was done from")
-            .wide()
-            .shows(|row| row.operation.host.clone().into()),
+        Column::new("host", "host the command ran on").wide().shows(|row| row.operation.host.clone().into()),
         Column::new("database_role", "the database role")
             .wide()
             .shows(|row| row.operation.database_role.clone().into()),
-        Column::new("started_at", "when it began").shows(|row| row.operation.started_at.into()),
-        Column::new("settled_at", "when it ended").wide().shows(|row| row.operation.settled_at.into()),
-        Column::new("matched", "how many items it was about: done + skipped + failed + pending")
+        Column::new("started_at", "start time").shows(|row| row.operation.started_at.into()),
+        Column::new("settled_at", "end time").wide().shows(|row| row.operation.settled_at.into()),
+        Column::new("matched", "total number of items: done + skipped + failed + pending")
             .shows(|row| row.operation.matched.into()),
-        Column::new("done", "how many items were changed").shows(|row| row.operation.done.into()),
-        Column::new("skipped", "how many items were left alone because of their state")
+        Column::new("done", "number of items changed").shows(|row| row.operation.done.into()),
+        Column::new("skipped", "number of items skipped because of their state")
             .shows(|row| row.operation.skipped.into()),
-        Column::new("failed", "how many items could not be changed").shows(|row| row.operation.failed.into()),
-        Column::new("pending", "how many items were not looked at").shows(|row| row.operation.pending.into()),
-        Column::new("error", "what went wrong").shows(|row| row.operation.error.clone().into()),
-        Column::new(
-            "glass_broken_at",
-            "when somebody went on without the approval of a second person that it needed",
-        )
-        .shows(|row| row.operation.glass_broken_at.into()),
+        Column::new("failed", "number of items that could not be changed")
+            .shows(|row| row.operation.failed.into()),
+        Column::new("pending", "number of items not processed").shows(|row| row.operation.pending.into()),
+        Column::new("error", "error message").shows(|row| row.operation.error.clone().into()),
+        Column::new("glass_broken_at", "when the required approval was bypassed")
+            .shows(|row| row.operation.glass_broken_at.into()),
         Column::new("command", "the command line, without secrets")
             .shows(|row| command_line(&row.operation.argv).into()),
         Column::new("selection", "what was selected").wide().shows(|row| json(&row.operation.selection)),
-        Column::new("parameters", "the options that changed what was done")
+        Column::new("parameters", "the options that affected the operation")
             .wide()
             .shows(|row| json(&row.operation.parameters)),
-        Column::new("tool_version", "the version of this program")
+        Column::new("tool_version", "whizbang version")
             .wide()
             .shows(|row| row.operation.tool_version.clone().into()),
-        Column::new("era", "the era of the service's schema")
+        Column::new("era", "era (version family) of the service schema")
             .wide()
             .shows(|row| row.operation.era.clone().into()),
         Column::new(
             "pruned_at",
-            "when the copies of rows were last deleted from the record: before and after are null since",
+            "when saved rows were last pruned from the audit log; pruned items have null before and after",
         )
         .shows(|row| row.pruned.map(|pruned| pruned.pruned_at).into()),
-        Column::new("pruned_by", "the operation that deleted them")
+        Column::new("pruned_by", "the operation that pruned them")
             .shows(|row| row.pruned.map(|pruned| pruned.pruned_by).into()),
-        Column::nested("items", "what became of each item", &ITEM)
+        Column::nested("items", "the result for each item", &ITEM)
             .shows(|row| Rows::of(ITEM, &row.items).into()),
-        Column::new("undone", "how many of the changed items were taken back since; null: none")
+        Column::new("undone", "number of changed items that were later undone; null if none")
             .shows(|row| row.operation.undone.into()),
     ],
     id: "operation_id",

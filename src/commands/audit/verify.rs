@@ -38,7 +38,7 @@ impl Verify {
     /// Verifies the audit as it was when the command began, and exits with 1 if it was altered.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut verified = VerifiedRecords::default();
-        let progress = context.console.progress("verifying records", None);
+        let progress = context.console.progress("verifying audit log", None);
         let broken = verify(&mut context.store, &mut verified, &progress).await?;
         drop(progress);
         let verification = Verification { verified, broken };
@@ -50,11 +50,11 @@ impl Verify {
                     (Some(sequence), Some(operation)) => format!("record {sequence} (operation {operation})"),
                     (Some(sequence), None) => format!("record {sequence}"),
                     (None, Some(operation)) => format!("operation {operation}"),
-                    (None, None) => "its end".to_owned(),
+                    (None, None) => "the end".to_owned(),
                 };
-                Err(Error::new(ExitStatus::Failed, format!("the record was altered at {place}: {problem}"))
+                Err(Error::new(ExitStatus::Failed, format!("the audit log was altered at {place}: {problem}"))
                     .hint(format!(
-                        "compare the record with a backup, or with a copy that {} made; only the owner of the schema whizbang_operator can have done this",
+                        "compare the audit log with a backup or a copy from {}; only the owner of the whizbang_operator schema could have altered it",
                         command!("audit export")
                     )))
             }
@@ -72,7 +72,7 @@ async fn verify(
             sequence: None,
             operation_id: None,
             code: Break::Head.code().to_owned(),
-            problem: "the row that says where the record ends is gone".to_owned(),
+            problem: "the row that marks the end of the audit log is missing".to_owned(),
         }));
     };
     progress.begin(head.sequence.unsigned_abs());
@@ -121,7 +121,7 @@ async fn verify(
         sequence: None,
         operation_id: Some(operation),
         code: "unrecorded".to_owned(),
-        problem: "the record does not mention it".to_owned(),
+        problem: "the operation has no audit log entry".to_owned(),
     }))
 }
 
@@ -151,11 +151,11 @@ fn broken_link(sequence: i64, found: Break, operation_id: Option<Uuid>) -> Alter
 
 fn broken_content(difference: Difference) -> Alteration {
     let problem = match difference.code.as_str() {
-        "columns" => "its columns differ from its text".to_owned(),
+        "columns" => "its columns don't match its body".to_owned(),
         "operation-missing" => "its operation is missing".to_owned(),
-        "items" => "items of its operation were changed, added or removed".to_owned(),
+        "items" => "its operation's items were changed, added or removed".to_owned(),
         _ => format!(
-            "its operation was changed in: {}",
+            "its operation was modified: {}",
             difference.columns.as_deref().unwrap_or("an unknown column")
         ),
     };
@@ -175,30 +175,30 @@ pub struct Verification {
 pub static KIND: Kind<Verification> = Kind {
     name: "audit-verification",
     version: 1,
-    doc: "Whether somebody altered the record",
+    doc: "The result of verifying the audit log",
     columns: &[
-        Column::new("result", "whole (nobody altered it) or broken")
+        Column::new("result", "whole (unaltered) or broken")
             .shows(|row| row.broken.as_ref().map_or("whole", |_| "broken").into()),
-        Column::new("records", "how many records were checked")
+        Column::new("records", "number of entries checked")
             .shows(|row| row.verified.count.into()),
-        Column::new("first", "the first of them")
+        Column::new("first", "sequence number of the first entry checked")
             .shows(|row| row.verified.first.map(|(sequence, _)| sequence).into()),
-        Column::new("last", "the last of them")
+        Column::new("last", "ID of the newest dead letter")
             .shows(|row| row.verified.last.map(|(sequence, _)| sequence).into()),
-        Column::new("first_recorded_at", "when the first was written")
+        Column::new("first_recorded_at", "when the first entry was written")
             .shows(|row| row.verified.first.map(|(_, time)| time).into()),
-        Column::new("last_recorded_at", "when the last was written")
+        Column::new("last_recorded_at", "when the last entry was written")
             .shows(|row| row.verified.last.map(|(_, time)| time).into()),
-        Column::new("broken_record", "the first record that was altered")
+        Column::new("broken_record", "sequence number of the first altered entry")
             .shows(|row| row.broken.as_ref().and_then(|broken| broken.sequence).into()),
-        Column::new("operation_id", "the operation that this record is about, where that is known")
+        Column::new("operation_id", "the operation that the altered entry belongs to, if known")
             .shows(|row| row.broken.as_ref().and_then(|broken| broken.operation_id).into()),
         Column::new(
             "code",
             "record-missing, previous-hash, hash, body, head, columns, operation-missing, operation, items or unrecorded",
         )
         .shows(|row| row.broken.as_ref().map(|broken| broken.code.clone()).into()),
-        Column::new("problem", "what is wrong with it")
+        Column::new("problem", "description of the problem")
             .shows(|row| row.broken.as_ref().map(|broken| broken.problem.clone()).into()),
     ],
     id: "operation_id",

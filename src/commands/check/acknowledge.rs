@@ -20,22 +20,22 @@ use crate::flags::reason::ChangeFlags;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Acknowledge")]
 pub(super) struct Flags {
-    /// Silence this check, as long as it does not get worse
+    /// Silence this check unless it gets worse
     #[arg(long, value_name = "NAME", value_parser = names(), requires = "until", hide_possible_values = true)]
     ack: Option<String>,
-    /// Until this time: RFC 3339, or +2h
+    /// When the silence ends: an RFC 3339 time, or an offset such as +2h
     #[arg(long, value_name = "TIME", requires = "ack")]
     until: Option<String>,
-    /// Why, for the record [env: WHIZBANG_REASON]
+    /// Reason to record in the audit log [env: WHIZBANG_REASON]
     #[arg(long = "reason", id = "ack_reason", value_name = "TEXT", requires = "ack")]
     reason: Option<String>,
-    /// Ticket of the incident, for the record [env: WHIZBANG_TICKET]
+    /// Incident ticket to record in the audit log [env: WHIZBANG_TICKET]
     #[arg(long, value_name = "TEXT", requires = "ack")]
     ticket: Option<String>,
-    /// Show what would be silenced, and change nothing
+    /// Show what would be silenced without changing anything
     #[arg(long, requires = "ack")]
     dry_run: bool,
-    /// Do not ask
+    /// Skip the confirmation prompt
     #[arg(long, requires = "ack")]
     yes: bool,
 }
@@ -59,7 +59,7 @@ impl Flags {
         };
         let step = OneStep::new(context, Action::Acknowledge, &flags)?.prompt(Prompt::OnTerminal);
         context.store.scope().single()?;
-        let until = Moment::new("--until", self.until.clone(), "give a time to come, such as +4h")?;
+        let until = Moment::new("--until", self.until.clone(), "use a time in the future, such as +4h")?;
         Ok(Some(AckRequest { until, step }))
     }
 }
@@ -72,10 +72,10 @@ pub(super) struct AckRequest {
 impl AckRequest {
     pub async fn run(self, context: &mut Context<'_>, finding: &Finding) -> Result<Conclusion> {
         let now = context.store.server_now().unwrap_or_else(|| context.now());
-        let until = self.until.fix(now)?.ok_or_else(|| Error::bug("an acknowledgement has no end"))?;
+        let until = self.until.fix(now)?.ok_or_else(|| Error::bug("the acknowledgement has no end time"))?;
         let name = finding.name;
         if finding.state == State::Ok {
-            return Err(Error::conflict(format!("{name} is OK: there is nothing to acknowledge")));
+            return Err(Error::conflict(format!("{name} is OK, so there is nothing to acknowledge")));
         }
         let parameters = json!({
             "check": name,
@@ -85,13 +85,13 @@ impl AckRequest {
             "numbers": numbers(&finding.measured),
         });
         let (state, message) = (finding.state.name(), &finding.message);
-        let message = format!("{state}, silenced until {until} while it does not get worse: {message}");
+        let message = format!("{state}, silenced until {until} unless it gets worse: {message}");
         let item = Outcome { after: parameters.clone(), ..Outcome::new(name, ItemResult::Pending, message) };
         let step = self.step.items(vec![item]).selection(json!({"check": name})).parameters(parameters);
         let conclusion = step.write(context, async |_| Ok(())).await?;
         if conclusion.made.is_some() {
             let sooner = command!("check --ack {name} --until +1s --reason '..'");
-            context.console.note(&format!("to hear it again sooner: {sooner}"));
+            context.console.note(&format!("to end the silence early: {sooner}"));
         }
         Ok(conclusion)
     }

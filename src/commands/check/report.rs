@@ -169,15 +169,15 @@ fn whole_number(measured: &Measured) -> Option<i64> {
 }
 
 const MEASURES: &[Field<Measured>] = &[
-    Column::new("label", "what was measured, as -w and -c name it")
+    Column::new("label", "name of the measurement, as used with -w and -c")
         .shows(|measured| measured.label.clone().into()),
-    Column::new("value", "the number; null where it is not known")
+    Column::new("value", "measured value; null if unknown")
         .right()
         .shows(|measured| whole_number(measured).into()),
     Column::new("unit", "s for seconds, empty for a count").shows(|measured| measured.unit.uom().into()),
-    Column::new("warning", "the range outside of which it is a warning (inside, with @)")
+    Column::new("warning", "warning threshold: alerts outside this range (inside, with @)")
         .shows(|measured| measured.thresholds.warning.as_ref().map(Range::to_string).into()),
-    Column::new("critical", "the range outside of which it is critical")
+    Column::new("critical", "critical threshold: alerts outside this range")
         .shows(|measured| measured.thresholds.critical.as_ref().map(Range::to_string).into()),
     Column::new("state", "ok, warning, unknown or critical").shows(|measured| measured.state().word().into()),
 ];
@@ -186,34 +186,37 @@ const MEASURES: &[Field<Measured>] = &[
 pub static KIND: Kind<Finding> = Kind {
     name: "check",
     version: 1,
-    doc: "How one check of one service stands",
+    doc: "The result of one check for one service",
     columns: &[
         Column::service().shows(|finding| finding.service.clone().into()),
-        Column::new("check", "its name").shows(|finding| finding.name.into()),
+        Column::new("check", "invariant name").shows(|finding| finding.name.into()),
         Column::new("state", "ok, warning, unknown or critical, whether or not it is acknowledged")
             .shows(|finding| finding.state.word().into()),
-        Column::new("message", "what was found, or why nothing was")
+        Column::new("message", "the result, or why the check could not run")
             .shows(|finding| finding.message.clone().into()),
-        Column::new("command", "shows it, or does something about it")
+        Column::new("command", "command to investigate or fix the problem")
             .shows(|finding| command(finding).into()),
-        Column::new("acknowledged_by", "who silenced it; null where nobody did, or it got worse since")
-            .shows(|finding| finding.acknowledged.as_ref().map(|(by, _)| by.actor.clone()).into()),
-        Column::new("acknowledged_until", "until when")
+        Column::new(
+            "acknowledged_by",
+            "who acknowledged the check; null if nobody did or it has since gotten worse",
+        )
+        .shows(|finding| finding.acknowledged.as_ref().map(|(by, _)| by.actor.clone()).into()),
+        Column::new("acknowledged_until", "when the acknowledgement expires")
             .ahead()
             .shows(|finding| finding.acknowledged.as_ref().map(|(_, terms)| terms.until).into()),
-        Column::new("acknowledged_reason", "why")
+        Column::new("acknowledged_reason", "reason for the acknowledgement")
             .shows(|finding| finding.acknowledged.as_ref().map(|(by, _)| by.reason.clone()).into()),
-        Column::nested("measures", "what was measured", &MEASURES)
+        Column::nested("measures", "the measurements", &MEASURES)
             .shows(|finding| Rows::of(MEASURES, &finding.measured).into()),
     ],
     id: "check",
     shape: Shape::Record,
     summary: &[
-        ("state", "the worst state that is not acknowledged: critical before unknown before warning"),
-        ("ok", "checks that are ok"),
-        ("warning", "checks at warning that are not acknowledged"),
-        ("unknown", "checks at unknown that are not acknowledged"),
-        ("critical", "checks at critical that are not acknowledged"),
-        ("acknowledged", "checks that somebody silenced"),
+        ("state", "worst unacknowledged state, in the order critical, unknown, warning"),
+        ("ok", "number of checks that are ok"),
+        ("warning", "number of unacknowledged checks in the warning state"),
+        ("unknown", "number of unacknowledged checks in the unknown state"),
+        ("critical", "number of unacknowledged checks in the critical state"),
+        ("acknowledged", "number of acknowledged checks"),
     ],
 };

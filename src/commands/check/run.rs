@@ -23,25 +23,26 @@ use crate::store::Depth;
 
 #[derive(Args, Clone, Debug)]
 pub struct Check {
-    /// Which checks; without a name all of them
+    /// Checks to run (all by default)
     #[arg(value_name = "NAME", value_parser = names())]
     names: Vec<String>,
-    /// WARNING outside of this range (10, 10:, ~:10, 10:20) or inside of it (@10:20); with several checks NAME=RANGE
+    /// Report WARNING outside this range (10, 10:, ~:10, 10:20) or inside it (@10:20); use NAME=RANGE with multiple
+    /// checks
     #[arg(short, long, value_name = "RANGE", allow_hyphen_values = true)]
     warning: Vec<String>,
-    /// CRITICAL outside of this range
+    /// Report CRITICAL outside this range
     #[arg(short, long, value_name = "RANGE", allow_hyphen_values = true)]
     critical: Vec<String>,
-    /// Count only dead letters of the last so many minutes, hours or days
+    /// Count only messages that were dead-lettered within this period
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     new_within: Option<Duration>,
-    /// From how many attempts on a message counts as one that fails again and again
+    /// Number of attempts at which a message counts as repeatedly failing
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(0_i32))]
     min_attempts: i32,
-    /// Answer within this many seconds, also when the server hangs
+    /// Overall timeout in seconds, even if the server hangs
     #[arg(short = 't', value_name = "SECONDS", value_parser = at_least(1_u32))]
     seconds: Option<u32>,
-    /// What it means when the server cannot be reached, or the time is up
+    /// State to report if the server is unreachable or the check times out
     #[arg(long, value_name = "STATE", default_value = "unknown", value_parser = ["unknown", "warning", "critical"])]
     unreachable: String,
     #[command(flatten)]
@@ -53,7 +54,7 @@ pub(super) fn names() -> PossibleValuesParser {
 }
 
 impl Check {
-    /// The time limit for the whole command, including closing the connection.
+    /// The timeout for the whole command, including closing the connection.
     pub fn limit(&self) -> Option<Duration> {
         self.seconds.map(|seconds| Duration::from_secs(seconds.into()))
     }
@@ -67,7 +68,7 @@ impl Check {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let acknowledged = self.acknowledge.name();
         if acknowledged.is_some() && !self.names.is_empty() {
-            return Err(Error::usage("--ack names the one check that it is about; name no others"));
+            return Err(Error::usage("--ack can't be combined with other check names"));
         }
         let names = acknowledged.map_or_else(|| self.names.clone(), |name| vec![name.to_owned()]);
         let probes = chosen(&names);
@@ -76,7 +77,7 @@ impl Check {
         if let Some(ack_request) = self.acknowledge.ack_request(context)? {
             context.store.set_depth(Depth::Complete);
             let finding = self.findings(context, &probes, &overrides).await?.pop();
-            let finding = finding.ok_or_else(|| Error::bug("a check found nothing"))?;
+            let finding = finding.ok_or_else(|| Error::bug("the check returned no result"))?;
             return Ok(ack_request.run(context, &finding).await?.status);
         }
         let findings = self.conclusive_findings(context, &probes, &overrides).await?;

@@ -1,4 +1,4 @@
-//! `whizbang completions`: shell completion. The scripts only call back into the program, so they stay correct after
+//! `whizbang completions`: shell completion. The scripts only call back into whizbang, so they stay correct after
 //! upgrades.
 //!
 //! A shell sets [`ASKS_FOR_COMPLETIONS`](crate::settings::ASKS_FOR_COMPLETIONS) and passes the number of words up to
@@ -18,7 +18,7 @@ use crate::ui::Console;
 
 #[derive(Args, Clone, Debug)]
 pub struct Completions {
-    /// Your shell
+    /// Shell to generate completions for
     #[arg(value_enum)]
     shell: Shell,
 }

@@ -1,6 +1,6 @@
 //! Completes argument values from the configuration or the database.
 //!
-//! A database lookup is one read on one connection, under an overall time limit that the server enforces too.
+//! A database lookup is one read on one connection, under an overall timeout that the server enforces too.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,7 +25,7 @@ use crate::store::service::{dead_letter_totals, dead_letters};
 use crate::store::{Decoded, Limits, ReadTx, Store};
 use crate::view::{short_error, short_type};
 
-/// The time limit for a completion, unless WHIZBANG_COMPLETE_TIMEOUT overrides it.
+/// The timeout for a completion, unless WHIZBANG_COMPLETE_TIMEOUT overrides it.
 const DEFAULT_TIMEOUT: Duration = Duration::from_millis(150);
 /// The most rows that one query fetches.
 const MAX_CANDIDATES: i64 = 30;

@@ -37,17 +37,17 @@ fn status(finding: &Finding) -> &'static str {
 pub static KIND: Kind<Finding> = Kind {
     name: "config-finding",
     version: 1,
-    doc: "One finding about the settings",
+    doc: "One finding about the configuration",
     columns: &[
         Column::new("status", "ok, warning or problem (commands fail)")
             .shows(|finding| status(finding).into()),
-        Column::new("finding", "what was found").shows(|finding| finding.message.clone().into()),
-        Column::new("remedies", "what to do").shows(|finding| finding.remedies.clone().into()),
+        Column::new("finding", "description of the finding").shows(|finding| finding.message.clone().into()),
+        Column::new("remedies", "suggested fixes").shows(|finding| finding.remedies.clone().into()),
     ],
     id: "status",
     shape: Shape::Advice,
     summary: &[
-        ("warnings", "how many warnings"),
-        ("problems", "how many problems, with which commands fail"),
+        ("warnings", "number of warnings"),
+        ("problems", "number of problems that make commands fail"),
     ],
 };

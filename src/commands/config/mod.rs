@@ -13,7 +13,7 @@ use crate::ui::Console;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// Show the settings that this program uses
+    /// Show the effective settings
     Show(show::Show),
     /// Check the configuration file and every profile, without connecting
     Check(check::Check),

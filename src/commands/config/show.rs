@@ -52,13 +52,13 @@ fn lines(row: SettingRow, room: Option<usize>) -> Vec<SettingRow> {
 pub static KIND: Kind<SettingRow> = Kind {
     name: "setting",
     version: 1,
-    doc: "One setting that the program uses",
+    doc: "One effective setting",
     columns: &[
-        Column::new("setting", "its name").shows(|row| row.key.into()),
-        Column::new("value", "its value; never a password").shows(|row| row.value.clone().into()),
+        Column::new("setting", "invariant name").shows(|row| row.key.into()),
+        Column::new("value", "setting value; passwords are never shown").shows(|row| row.value.clone().into()),
         Column::new(
             "origin",
-            "where it comes from: a flag, an environment variable, a profile, the file, or the default",
+            "source of the value: a flag, an environment variable, a profile, the configuration file or the default",
         )
         .wide()
         .shows(|row| row.origin.clone().into()),

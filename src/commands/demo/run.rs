@@ -16,42 +16,42 @@ use crate::view::Format;
 
 #[derive(Args, Clone, Debug)]
 pub struct Demo {
-    /// Without a command: start the server with a new incident and take the tour
+    /// Without a subcommand, starts the server with a new incident and runs the tour
     #[command(subcommand)]
     command: Option<Command>,
 }
 
 #[derive(Clone, Debug, Subcommand)]
 enum Command {
-    /// Start the server with the incident, without the tour
+    /// Start the demo server without running the tour
     Start {
-        /// Make a new incident if the server runs already
+        /// Reset the incident if the server is already running
         #[arg(long)]
         fresh: bool,
     },
-    /// Process the waiting messages of the demo, as its service would
+    /// Process the demo's waiting messages, as its service would
     ///
-    /// The broker works again for this worker: messages that failed because of it are processed. Messages that are wrong
-    /// themselves fail again. The worker finishes the messages that it has taken, and ends.
+    /// For this worker the broker is back up, so messages that failed because of the broker succeed. Invalid messages
+    /// fail again. The worker finishes the messages it has claimed before it exits.
     Work {
-        /// Work this long; without it until no message can run
+        /// How long to run; by default, until no more messages can be processed
         #[arg(long = "for", value_name = "DURATION", value_parser = parse_duration)]
         time: Option<Duration>,
     },
-    /// Stop the server
+    /// Stop the demo server
     Stop {
         /// Also delete its data
         #[arg(long)]
         delete: bool,
     },
-    /// Show whether the server runs, where, and how to connect
+    /// Show the demo server's status, location and connection details
     Status,
 }
 
 impl Demo {
     pub fn run(&self, console: &mut Console, env: &Env) -> Result<ExitStatus> {
         if self.command.is_none() && console.layout().format != Format::Table {
-            return Err(Error::usage("the tour has no other format than the table")
+            return Err(Error::usage("the tour only supports table output")
                 .hint(format!("run {} to start only the server", command!("demo start"))));
         }
         if matches!(self.command, None | Some(Command::Start { .. })) {

@@ -36,23 +36,23 @@ impl ServerRow {
 pub static KIND: Kind<ServerRow> = Kind {
     name: "demo",
     version: 1,
-    doc: "The demo's server.",
+    doc: "The demo server.",
     columns: &[
         Column::new("state", "absent, stopped, busy (starting or stopping) or running")
             .shows(|row| name(row.state).into()),
-        Column::new("folder", "folder of the server's files")
+        Column::new("folder", "the server's data directory")
             .shows(|row| row.folder.display().to_string().into()),
-        Column::new("log", "the server's log")
+        Column::new("log", "path to the server log")
             .shows(|row| row.server.as_ref().map(|server| server.log().display().to_string()).into()),
-        Column::new("pid", "process of the server")
+        Column::new("pid", "server process ID")
             .shows(|row| row.server.as_ref().map(|server| i64::from(server.pid())).into()),
-        Column::new("database", "database of the incident")
+        Column::new("database", "name of the demo database")
             .shows(|row| row.server.as_ref().map(|_| incident::DATABASE).into()),
-        Column::new("schema", "schema of the service")
+        Column::new("schema", "service schema")
             .shows(|row| row.server.as_ref().map(|_| incident::SCHEMA).into()),
-        Column::new("url", "URL of the database")
+        Column::new("url", "database URL")
             .shows(|row| row.server.as_ref().map(|server| server.url(incident::DATABASE)).into()),
-        Column::new("use", "how to run any command on it").shows(|row| row.next_command().into()),
+        Column::new("use", "command to run next").shows(|row| row.next_command().into()),
     ],
     id: "state",
     shape: Shape::Record,
@@ -66,8 +66,8 @@ pub(super) fn programs(console: &mut Console) -> Result<()> {
         if !allowed && !console.interactive() {
             return Ok(false);
         }
-        console.note("The demo needs a PostgreSQL server of its own, and PostgreSQL is not installed here.");
-        console.note(&format!("This installs it: {installation}"));
+        console.note("The demo runs its own PostgreSQL server, but PostgreSQL is not installed.");
+        console.note(&format!("To install it: {installation}"));
         if let Some(side_effects) = installation.side_effects {
             console.note(side_effects);
         }
@@ -82,18 +82,20 @@ pub(super) async fn start(console: &mut Console, place: &DemoPaths, fresh: bool)
         Some(server) => (server, false),
         None => {
             let folder = place.folder.display();
-            console
-                .note(&format!("Starting a private PostgreSQL server in {folder}. This takes some seconds."));
+            console.note(&format!(
+                "Starting a private PostgreSQL server in {folder}. This takes a few seconds."
+            ));
             (Server::start(&spec(place))?, true)
         }
     };
     if started || fresh || !incident::exists(&server).await? {
         if !started {
-            console.note("The demo's server runs already. It gets a new incident.");
+            console.note("The demo server is already running. Creating a new incident.");
         }
         incident::create(&server).await?;
     } else {
-        console.note("The demo's server runs already. For a new incident: whizbang demo start --fresh");
+        console
+            .note("The demo server is already running. To reset the incident: whizbang demo start --fresh");
     }
     incident::keep_alive(&server).await?;
     place.write_config(&server)?;
@@ -115,9 +117,9 @@ pub(super) fn stop(console: &mut Console, place: &DemoPaths, delete: bool) -> Re
     match Server::attach(&place.folder)? {
         Some(mut server) => {
             server.stop(STOP_TIMEOUT)?;
-            console.note("The demo's server is stopped.");
+            console.note("Stopped the demo server.");
         }
-        None => console.note("The demo's server does not run."),
+        None => console.note("The demo server is not running."),
     }
     place.remove_config()?;
     if delete {

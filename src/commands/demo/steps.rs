@@ -10,51 +10,48 @@ pub(super) struct Step {
 
 /// The tour, from the first look at the incident until the replayed messages have been processed and a canary has passed.
 pub(super) const STEPS: &[Step] = &[
+    Step { why: "Start with the overview. It shows what needs attention.", words: |_| ask("overview", []) },
     Step {
-        why: "What is wrong? One screen tells what needs you, and what does not.",
-        words: |_| ask("overview", []),
-    },
-    Step {
-        why: "Why is this stream stuck, and what helps?",
+        why: "Find out why this stream is stuck and how to fix it.",
         words: |ids| ask(&format!("stream blocked {} --table outbox", ids.parked_stream), []),
     },
     Step {
-        why: "Move its first message away. A dry run shows the effect first.",
+        why: "Dead-letter the blocking message. Preview it first with a dry run.",
         words: |ids| ask(&format!("promote {} --dry-run --reason", ids.parked_message), [CANCELLED]),
     },
     Step {
-        why: "Now do it. Each change needs a reason, and is recorded.",
+        why: "Now apply it. Every change needs a reason and goes in the audit log.",
         words: |ids| ask(&format!("promote {} --yes --reason", ids.parked_message), [CANCELLED]),
     },
     Step {
-        why: "Dead letters are messages that failed too often. Of which errors?",
+        why: "Dead letters are messages that failed too often. Group them by error.",
         words: |_| ask("dlq groups --limit 6", []),
     },
     Step {
-        why: "What happened to this one? The message broker did not answer in time.",
+        why: "Inspect one of them. It failed because the broker timed out.",
         words: |ids| ask(&format!("dlq show {}", ids.dead_letter), []),
     },
     Step {
-        why: "The broker works again. Replay what failed because of it.",
+        why: "The broker is back. Replay the messages that failed because of it.",
         words: |_| {
             let replay = "replay --failure-reason transport-exception --newer-than 1h --yes --reason";
-            ask(replay, ["the broker works again"])
+            ask(replay, ["the broker is back"])
         },
     },
     Step {
-        why: "Who changed what, and why? An undo takes a change back.",
+        why: "The audit log shows who changed what and why. Use undo to revert.",
         words: |_| ask("audit list --limit 5", []),
     },
     Step {
-        why: "The demo has no real service. A small worker processes its messages.",
+        why: "The demo has no real service, so run a worker to process messages.",
         words: |_| words("demo work"),
     },
     Step {
-        why: "What became of the replayed messages?",
+        why: "Check what happened to the replayed messages.",
         words: |ids| ask(&format!("operation show {} --outcomes", ids.last_operation), []),
     },
     Step {
-        why: "In doubt, send a canary first. The worker runs beside this step.",
+        why: "If in doubt, replay a canary first. The worker runs during this step.",
         words: |_| {
             let replay = "replay --type LoyaltyPointsGranted --verdict retry --canary 2 --yes --reason";
             ask(replay, ["the other service may be back"])

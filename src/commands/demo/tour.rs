@@ -27,12 +27,12 @@ const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 /// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change was made.
 pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitStatus> {
     let mut cast = incident::cast(server).await?;
-    let program = env::current_exe().context("cannot find this program")?;
+    let program = env::current_exe().context("could not find the whizbang executable")?;
     // Listen before the loop, or a signal between two steps would be lost.
-    let mut interrupt = signal(SignalKind::interrupt()).context("cannot wait for Ctrl-C")?;
+    let mut interrupt = signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
     let mut failed = Vec::new();
     for (number, step) in STEPS.iter().enumerate() {
-        if number > 0 && console.interactive() && !go_on("Enter: next step   q: end the tour ")? {
+        if number > 0 && console.interactive() && !go_on("Press Enter to continue, or q to quit ")? {
             break;
         }
         let words = (step.words)(&cast);
@@ -47,7 +47,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
                 command.env_remove(&name);
             }
         }
-        let mut child = command.spawn().context("cannot run this program")?;
+        let mut child = command.spawn().context("could not run whizbang")?;
         // A canary waits for its messages to be processed.
         let needs_worker = words.iter().any(|word| word == "--canary");
         let succeeded = tokio::select! {
@@ -56,7 +56,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
                 // The step got the signal as well and ends by itself; its outcome is on the screen.
                 let _ = child.wait().await;
                 return Err(Error::new(ExitStatus::Interrupted, "interrupted")
-                    .hint(format!("the demo's server still runs: stop it with {}", command!("demo stop"))));
+                    .hint(format!("the demo server is still running; stop it with {}", command!("demo stop"))));
             }
         };
         if !succeeded {
@@ -71,7 +71,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         return Ok(ExitStatus::Ok);
     }
     let steps: Vec<String> = failed.iter().map(ToString::to_string).collect();
-    Err(Error::new(ExitStatus::Failed, format!("these steps of the tour failed: {}", steps.join(", "))))
+    Err(Error::new(ExitStatus::Failed, format!("failed tour steps: {}", steps.join(", "))))
 }
 
 /// Waits for a step and returns whether it succeeded. Given a server, the demo's worker runs there meanwhile.
@@ -114,14 +114,14 @@ fn quoted(word: &str) -> String {
 
 fn closing(program: &str) -> String {
     let next = [
-        ("--profile demo watch", "follow the service live"),
-        ("--profile demo saga stuck", "see checkouts that do not end"),
-        ("--profile demo dlq campaigns", "see what the service retries"),
-        ("demo start --fresh", "make the incident anew"),
+        ("--profile demo watch", "monitor the service live"),
+        ("--profile demo saga stuck", "list stuck checkouts"),
+        ("--profile demo dlq campaigns", "see what the service is retrying"),
+        ("demo start --fresh", "reset the incident"),
         ("demo stop", "stop the server"),
     ];
     let lines = next.map(|(words, what)| format!("  {program} {words:<28}  {what}\n"));
-    format!("\nThe demo's server still runs, so that you can try any command on it:\n\n{}", lines.concat())
+    format!("\nThe demo server is still running, so you can try any command:\n\n{}", lines.concat())
 }
 
 #[cfg(test)]

@@ -19,16 +19,16 @@ use crate::view::{Column, Kind, Shape};
 pub static KIND: Kind<Tally> = Kind {
     name: "demo-work",
     version: 1,
-    doc: "What became of the messages that the demo's worker took.",
+    doc: "Results for the messages that the demo worker claimed.",
     columns: &[
         Column::new("processed", "messages processed").shows(|tally| tally.processed.into()),
-        Column::new("replayed", "of these, messages that came back from the dead letters")
+        Column::new("replayed", "processed messages that had been replayed from dead letters")
             .shows(|tally| tally.replayed.into()),
-        Column::new("retried", "of these, messages that had failed before")
+        Column::new("retried", "processed messages that had failed before")
             .shows(|tally| tally.retried.into()),
-        Column::new("failed", "messages that failed again and are tried later")
+        Column::new("failed", "messages that failed again and will be retried")
             .shows(|tally| tally.failed.into()),
-        Column::new("dead_lettered", "messages that had failed too often and went to the dead letters")
+        Column::new("dead_lettered", "messages that were dead-lettered after too many failures")
             .shows(|tally| tally.dead_lettered.into()),
     ],
     id: "processed",
@@ -46,15 +46,15 @@ pub(super) async fn work(
     time: Option<Duration>,
 ) -> Result<ExitStatus> {
     let server = Server::attach(&place.folder)?.ok_or_else(|| {
-        Error::new(ExitStatus::Unavailable, "the demo's server does not run")
+        Error::new(ExitStatus::Unavailable, "the demo server is not running")
             .hint(format!("start it with {}", command!("demo start")))
     })?;
-    let mut interrupt = signal(SignalKind::interrupt()).context("cannot wait for Ctrl-C")?;
+    let mut interrupt = signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
     let (until, end) = match time {
         Some(time) => (Until::Over(time), format!("for {}", exact(time))),
-        None => (Until::Idle(TIME_LIMIT), "until none can run".to_owned()),
+        None => (Until::Idle(TIME_LIMIT), "until no more can run".to_owned()),
     };
-    console.note(&format!("A small worker processes messages {end}. Ctrl-C ends it sooner."));
+    console.note(&format!("Processing messages {end}. Press Ctrl-C to stop early."));
     let interrupted = Flag::new(false);
     let working = work::work(&server, until, || interrupted.get());
     tokio::pin!(working);
@@ -65,6 +65,6 @@ pub(super) async fn work(
         }
     };
     console.emit(&KIND, &[tally], None, &Map::new())?;
-    console.note(&format!("See what is left with {}.", command!("overview --profile demo")));
+    console.note(&format!("Run {} to see what is left.", command!("overview --profile demo")));
     Ok(ExitStatus::Ok)
 }

@@ -15,7 +15,7 @@ const ERROR_WIDTH: usize = 90;
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Campaigns {
-    /// Show at most this many errors
+    /// Maximum number of errors to show
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=10_000))]
     limit: u16,
 }
@@ -45,16 +45,16 @@ impl Campaigns {
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         for service in without {
             context.console.note(&format!(
-                "service '{service}' has no campaigns: Whizbang has them since September 2026"
+                "service '{service}' doesn't support campaigns, which were added to Whizbang in September 2026"
             ));
         }
         if empty {
-            context.console.note("the service runs no campaign, and holds no dead letter for one");
+            context.console.note("the service has no campaigns and no dead letters held for one");
         }
         if held {
             let release = command!("dlq release-cohort FINGERPRINT");
             context.console.note(&format!(
-                "{release} puts back all that is held for one error, without waiting for a campaign"
+                "run {release} to requeue all dead letters held for one error without waiting for a campaign"
             ));
         }
         Ok(status)
@@ -72,59 +72,59 @@ fn what_happens(cohort: &Cohort) -> String {
 pub static KIND: Kind<InService<Cohort>> = Kind {
     name: "campaign",
     version: 1,
-    doc: "A canary campaign of the service for one error under one build, or an error of which it holds dead letters without one",
+    doc: "The service's canary campaign for one error and build, or an error with held dead letters but no campaign",
     columns: &[
         InService::SERVICE,
-        Column::new("fingerprint", "the service's own fingerprint of the error")
+        Column::new("fingerprint", "error fingerprint computed by the service")
             .shows(|cohort| cohort.fingerprint.clone().into()),
         Column::new(
             "verdict",
-            "what the probes showed: pending, pass, fail, mixed or unknown; null without a campaign",
+            "probe result: pending, pass, fail, mixed or unknown; null if there is no campaign",
         )
         .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.verdict.name()).into()),
         Column::new(
             "held",
-            "dead letters with this error that the service still holds, and that no operator decided about",
+            "number of dead letters with this error that the service still holds and that have no operator decision",
         )
         .right()
         .shows(|cohort| cohort.held.into()),
-        Column::new("wave", "the wave of releases that it is in")
+        Column::new("wave", "current release wave")
             .right()
             .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.wave).into()),
-        Column::new("started_at", "when the campaign began")
+        Column::new("started_at", "when the campaign started")
             .wide()
             .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.started_at).into()),
-        Column::new("generation", "build of the service that runs it")
+        Column::new("generation", "service build that runs the campaign")
             .wide()
             .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.generation.clone()).into()),
-        Column::new("running", "whether the service puts dead letters back by itself now or soon")
+        Column::new("running", "whether the service is requeuing dead letters automatically, or is about to")
             .wide()
             .shows(|cohort| cohort.is_running().into()),
-        Column::new("probes", "dead letters that are tried out")
+        Column::new("probes", "number of dead letters used as probes")
             .wide()
             .right()
             .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.probes).into()),
-        Column::new("probes_succeeded", "those that were handled")
+        Column::new("probes_succeeded", "number of probes that succeeded")
             .wide()
             .right()
             .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.succeeded).into()),
-        Column::new("probes_failed", "those that died again")
+        Column::new("probes_failed", "number of probes that failed again")
             .wide()
             .right()
             .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.failed).into()),
         Column::new("verdict_at", "when the verdict was reached")
             .wide()
             .shows(|cohort| cohort.campaign.as_ref().and_then(|campaign| campaign.verdict_at).into()),
-        Column::new("wave_started_at", "when the wave began")
+        Column::new("wave_started_at", "when the wave started")
             .wide()
             .shows(|cohort| cohort.campaign.as_ref().and_then(|campaign| campaign.wave_started_at).into()),
-        Column::new("error", "first line of the error of one that is held")
+        Column::new("error", "first line of the error from one of the held dead letters")
             .wide()
             .shows(|cohort| cohort.error.as_deref().map(first_line).into()),
-        Column::new("stands", "where it stands and what comes next, in words")
+        Column::new("stands", "description of the current status and the next step")
             .wide()
             .shows(|cohort| cohort.sentence().into()),
-        Column::new("what_happens", "the same, with the error of one that is held")
+        Column::new("what_happens", "status and next step, with the error from one of the held dead letters")
             .whole()
             .drawn()
             .shows(|cohort| what_happens(cohort).into()),

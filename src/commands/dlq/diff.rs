@@ -20,13 +20,13 @@ use crate::view::{Column, Kind, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Diff {
-    /// A dead letter, or a message: then its newest dead letter
+    /// Dead letter ID, or a message ID to use its newest dead letter
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     left: Uuid,
-    /// The other dead letter; without it the event in the event store
+    /// Dead letter to compare with; defaults to the event in the event store
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     right: Option<Uuid>,
-    /// Show values as they are stored, with secrets
+    /// Show values as stored, including secrets
     #[arg(long)]
     raw: bool,
     #[command(flatten)]
@@ -98,9 +98,11 @@ impl Letter {
 /// The dead letter that an id leads to, in the first service that has one.
 async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Letter> {
     let found = context.store.read_each(async |tx| find_in(tx, id).await).await?;
-    found.into_iter().flatten().next().ok_or_else(|| {
-        Error::new(ExitStatus::Conflict, format!("{id} is neither a dead letter nor a message that has one"))
-    })
+    found
+        .into_iter()
+        .flatten()
+        .next()
+        .ok_or_else(|| Error::new(ExitStatus::Conflict, format!("no dead letter found for {id}")))
 }
 
 async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Letter>> {
@@ -123,7 +125,7 @@ async fn find_in(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Letter>> {
 fn ambiguity_note(letter: &Letter, id: Uuid) -> Option<String> {
     let own = letter.incarnation.letter.dead_letter_id;
     (letter.of_message > 1 && own != id)
-        .then(|| format!("{id} has {} dead letters; {own} is the newest", letter.of_message))
+        .then(|| format!("{id} has {} dead letters; using the newest, {own}", letter.of_message))
 }
 
 fn name(letter: &Letter) -> String {
@@ -162,25 +164,24 @@ fn without_envelope(message: &mut Value) {
 /// The event of a dead letter, from the first service whose event store has it.
 async fn event(context: &mut Context<'_>, of: &Incarnation) -> Result<(String, Map<String, Value>)> {
     if of.event_id.is_some() {
-        return Err(Error::new(
-            ExitStatus::Conflict,
-            "the dead letter of a projection keeps no body of its own",
-        )
-        .hint(format!(
-            "compare it with another dead letter, or see the event with {}",
-            command!("message show ID --payload")
-        )));
+        return Err(Error::new(ExitStatus::Conflict, "a projection's dead letter has no body of its own")
+            .hint(format!(
+                "compare it with another dead letter, or view the event with {}",
+                command!("message show ID --payload")
+            )));
     }
     let id = of.letter.source_id;
     let found = context.store.read_each(async |tx| bodies::of_event(tx, id).await).await?;
     let Some(stored) = found.into_iter().flatten().next() else {
-        let none = format!("the event store has no event {id}");
-        return Err(Error::new(ExitStatus::Conflict, none).hint("give a second dead letter to compare with"));
+        let none = format!("event {id} was not found in the event store");
+        return Err(
+            Error::new(ExitStatus::Conflict, none).hint("specify a second dead letter to compare with")
+        );
     };
     if stored.body.is_none() {
         return Err(Error::new(
             ExitStatus::Conflict,
-            format!("the event store has no body of event {id} any more"),
+            format!("the body of event {id} is no longer in the event store"),
         ));
     }
     let mut document = Map::new();
@@ -195,32 +196,32 @@ async fn event(context: &mut Context<'_>, of: &Incarnation) -> Result<(String, M
 fn parsed(stored: Option<&str>) -> Result<Value> {
     let Some(text) = stored else { return Ok(Value::Null) };
     serde_json::from_str(text).map_err(|error| {
-        Error::new(ExitStatus::Failed, "the body is nested too deeply to be compared").because(error)
+        Error::new(ExitStatus::Failed, "the body is too deeply nested to compare").because(error)
     })
 }
 
 pub static KIND: Kind<Difference> = Kind {
     name: "dead-letter-diff",
     version: 1,
-    doc: "One place in which two dead letters, or a dead letter and its event, differ",
+    doc: "One difference between two dead letters, or between a dead letter and its event",
     columns: &[
         Column::new(
             "path",
-            "where: body, metadata, envelope (what else it holds) or own_metadata (of the dead letter itself), and the keys from there, as `--where` reads them",
+            "path in `--where` syntax, starting with body, metadata, envelope (its other fields) or own_metadata (the dead letter's own metadata)",
         )
         .shows(|difference| path_text(&difference.path).into()),
-        Column::new("change", "added (only right), removed (only left) or changed")
+        Column::new("change", "added (right only), removed (left only) or changed")
             .shows(|difference| difference.change.name().into()),
-        Column::new("left", "the value on the left; without secrets unless --raw")
+        Column::new("left", "left value; secrets are redacted unless --raw is used")
             .shows(|difference| difference.left.clone().into()),
-        Column::new("right", "the value on the right; without secrets unless --raw")
+        Column::new("right", "right value; secrets are redacted unless --raw is used")
             .shows(|difference| difference.right.clone().into()),
     ],
     id: "path",
     shape: Shape::List,
     summary: &[
-        ("left", "what is compared"),
-        ("right", "with what"),
-        ("differences", "how many places differ"),
+        ("left", "the left side of the comparison"),
+        ("right", "the right side of the comparison"),
+        ("differences", "number of differences"),
     ],
 };

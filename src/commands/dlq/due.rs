@@ -41,8 +41,10 @@ impl Due {
         let filter = self.filter.filter(&context.settings)?;
         let never_due = |status: &&RecoveryStatus| !DUE.contains(status);
         if let Some(status) = filter.statuses.iter().find(never_due) {
-            return Err(Error::usage(format!("the service never puts back by itself what is {status}"))
-                .hint(format!("ask for --status pending or recovering, or see {}", command!("dlq list"))));
+            return Err(Error::usage(format!(
+                "the service never automatically recovers dead letters with status {status}"
+            ))
+            .hint(format!("use --status pending or --status recovering, or run {}", command!("dlq list"))));
         }
         let mut list = DueLetters {
             filter,
@@ -80,7 +82,7 @@ pub struct DueLetter {
 
 impl DueLetter {
     fn new(letter: DeadLetter, rules: RecoveryRules, now: Instant) -> Self {
-        // A dead letter without a recovery time is due at once, even if its time of death is in the future.
+        // A dead letter without a recovery time is due at once, even if its dead-letter time is in the future.
         let due_at = letter.next_recovery_at.unwrap_or(letter.dead_lettered_at.min(now));
         Self { due_at, next: letter.next(rules), letter }
     }
@@ -172,15 +174,18 @@ impl listing::List for DueLetters {
     fn notes(&self) -> Vec<String> {
         let campaigns = match self.campaigns {
             0 => None,
-            1 => Some("a canary campaign is under way".to_owned()),
-            count => Some(format!("{count} canary campaigns are under way")),
+            1 => Some("a canary campaign is running".to_owned()),
+            count => Some(format!("{count} canary campaigns are running")),
         };
         let campaigns = campaigns.map(|running| {
-            format!("{running}, by which the service also puts back held dead letters, which are not listed here: see {}", command!("dlq campaigns"))
+            format!(
+                "{running} and may also requeue held dead letters that aren't listed here; see {}",
+                command!("dlq campaigns")
+            )
         });
         let without_instance = self.without_instance.iter().map(|service| {
             format!(
-                "no instance of {service} is alive: none of its dead letters is put back until one starts"
+                "no instance of {service} is running, so its dead letters won't be recovered until one starts"
             )
         });
         self.scan_notes.iter().cloned().chain(campaigns).chain(without_instance).collect()
@@ -211,45 +216,45 @@ fn attempt_of(step: PolicyStep) -> Option<String> {
 pub static KIND: Kind<InService<DueLetter>> = Kind {
     name: "due-dead-letters",
     version: 1,
-    doc: "One dead letter that the service recovers by itself",
+    doc: "One dead letter that the service will recover automatically",
     columns: &[
         InService::SERVICE,
-        Column::new("dead_letter_id", "the dead letter").shows(|due| due.letter.dead_letter_id.into()),
+        Column::new("dead_letter_id", "dead letter ID").shows(|due| due.letter.dead_letter_id.into()),
         Column::new(
             "due_at",
-            "since when or when it is due; the service's next scan, every ten minutes, takes what is due",
+            "when it is or was due; the service scans for due dead letters every ten minutes",
         )
         .ahead()
         .shows(|due| due.due_at.into()),
         Column::new(
             "what",
-            "what its policy does then: recover, hold, give-up, or nothing; unknown where its table is not known",
+            "what the recovery policy will do: recover, hold, give-up or nothing; unknown if the source table is not recognized",
         )
         .shows(|due| step_name(due).into()),
-        Column::new("attempt", "which recovery it will be, of how many")
+        Column::new("attempt", "number of the next recovery attempt, and the maximum")
             .shows(|due| step(&due.letter, due.next).and_then(attempt_of).into()),
-        Column::new("failure_reason", "why it died")
+        Column::new("failure_reason", "why the message was dead-lettered")
             .shows(|due| due.letter.failure_reason.to_string().into()),
-        Column::new("table", "where it came from: outbox, inbox, perspective or broker").spare()
+        Column::new("table", "source: outbox, inbox, perspective or broker").spare()
             .shows(|due| table_name(&due.letter.source_table).into()),
         Column::new("message_type", "message type; perspective_event for a projection").type_name()
             .shows(|due| due.letter.message_type.clone().into()),
-        Column::new("attempts", "attempts when it died").wide().right()
+        Column::new("attempts", "number of attempts before it was dead-lettered").wide().right()
             .shows(|due| due.letter.attempts.into()),
-        Column::new("dead_lettered_at", "when it died").spare()
+        Column::new("dead_lettered_at", "when the message was dead-lettered").spare()
             .shows(|due| due.letter.dead_lettered_at.into()),
-        Column::new("next_recovery_at", "the time that is set for it; null is at once").ahead().wide()
+        Column::new("next_recovery_at", "scheduled recovery time; null means immediately").ahead().wide()
             .shows(|due| due.letter.next_recovery_at.into()),
-        Column::new("outlook", "what the service does with it, in words").wide()
+        Column::new("outlook", "description of what the service will do with it").wide()
             .shows(|due| due.letter.outlook(due.next, Some(due.service.as_str())).into()),
-        Column::new("recovery_attempts", "how often it was recovered").wide().right()
+        Column::new("recovery_attempts", "number of recovery attempts").wide().right()
             .shows(|due| due.letter.recovery_attempts.into()),
-        Column::new("message_id", "the message (event_work_id of a perspective event)").wide()
+        Column::new("message_id", "message ID (event_work_id for a perspective event)").wide()
             .shows(|due| due.letter.source_id.into()),
-        Column::new("stream_id", "the stream").wide().shows(|due| due.letter.stream_id.into()),
-        Column::new("generation", "build of the service that it died under").wide()
+        Column::new("stream_id", "stream ID").wide().shows(|due| due.letter.stream_id.into()),
+        Column::new("generation", "service build that was running when it was dead-lettered").wide()
             .shows(|due| due.letter.generation.clone().into()),
-        Column::new("error", "the error, its first 4,000 characters").wide()
+        Column::new("error", "first 4,000 characters of the error").wide()
             .shows(|due| due.letter.error_text.clone().into()),
     ],
     id: "dead_letter_id",

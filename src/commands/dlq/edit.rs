@@ -33,10 +33,11 @@ const VALUE_WIDTH: usize = 60;
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("reset_observations", |arg| arg.hide(true)))]
 pub struct Edit {
-    /// The dead letter, or its message
+    /// ID of the dead letter or its message
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
-    /// Take the new body, or only its payload, from a file, `-` for standard input, rather than from the editor [env: VISUAL, EDITOR]
+    /// Read the new body, or just its payload, from a file (`-` for standard input) instead of opening an editor [env:
+    /// VISUAL, EDITOR]
     #[arg(long, value_name = "FILE")]
     body: Option<String>,
     #[command(flatten)]
@@ -94,18 +95,18 @@ impl Edit {
         let mut changed = Vec::new();
         // No body means that there is an objection, which `changes::run` reports below.
         if let Some((old, seen)) = old {
-            // A fleet records nothing, not even a look, and so it shows no value of the body.
+            // A fleet run writes nothing to the audit log, not even a view, so it shows no values from the body.
             let shows_values = context.fleet_member().is_none();
             if shows_values {
                 seen.record(context, &why).await;
             } else if self.body.is_none() {
                 context
                     .console
-                    .note("the command opens the body in your editor, and sends the result as a new message");
+                    .note("this command opens the body in your editor and sends the result as a new message");
                 return Ok(Previewed::ready(1).into());
             }
             let before: Value = serde_json::from_str(&old).map_err(|error| {
-                Error::new(ExitStatus::Conflict, "the body nests too deep to be edited").because(error)
+                Error::new(ExitStatus::Conflict, "the body is too deeply nested to edit").because(error)
             })?;
             let after = in_envelope(&before, self.new_body(context, &old, draft)?)?;
             let (before_shown, after_shown) = (redacted(&before, &redactor), redacted(&after, &redactor));
@@ -115,7 +116,7 @@ impl Edit {
                 Numbers::AsWritten,
             );
             if found.is_empty() {
-                context.console.note("the body is unchanged; nothing was done");
+                context.console.note("the body is unchanged, so nothing was sent");
                 return Ok(Previewed::SKIPPED.into());
             }
             for difference in &found {
@@ -138,23 +139,23 @@ impl Edit {
         if let Some(file) = &self.body {
             let text = if file == "-" {
                 read_text(context.console.stdin(), MESSAGE_BYTES).map_err(|error| {
-                    Error::usage("the body on standard input cannot be read").because(error)
+                    Error::usage("could not read the body from standard input").because(error)
                 })?
             } else {
                 read_file(file, MESSAGE_BYTES).map_err(|error| {
-                    Error::usage(format!("the file of --body cannot be read: {file}")).because(error)
+                    Error::usage(format!("could not read the --body file {file}")).because(error)
                 })?
             };
-            return parse(&text).map_err(|why| Error::usage(format!("the body is no JSON: {why}")));
+            return parse(&text).map_err(|why| Error::usage(format!("the body is not valid JSON: {why}")));
         }
         if !context.console.interactive() {
-            return Err(Error::usage("an editor needs a terminal")
-                .hint("give the new body with `--body FILE`, `-` for standard input"));
+            return Err(Error::usage("can't open an editor without a terminal")
+                .hint("pass the new body with `--body FILE`, or `--body -` for standard input"));
         }
         let editor = context.env.var("VISUAL").or(context.env.var("EDITOR")).map(str::to_owned);
         let Some(editor) = editor else {
-            return Err(Error::usage("no editor is set")
-                .hint("set VISUAL or EDITOR, or give the new body with `--body FILE`"));
+            return Err(Error::usage("no editor is configured")
+                .hint("set VISUAL or EDITOR, or pass the new body with `--body FILE`"));
         };
         let draft = draft.insert(Draft::new(Path::new(context.env.var("TMPDIR").unwrap_or("/tmp")), old)?);
         loop {
@@ -164,7 +165,7 @@ impl Edit {
             let text = edited?;
             match parse(&text) {
                 Ok(body) => return Ok(body),
-                Err(why) => context.console.warn(&format!("the body is no JSON: {why}")),
+                Err(why) => context.console.warn(&format!("the body is not valid JSON: {why}")),
             }
             if !ui::confirm("edit it again?")? {
                 return Err(ui::declined());
@@ -175,7 +176,7 @@ impl Edit {
 
 fn parse(text: &str) -> Result<Value, String> {
     let body: Value = serde_json::from_str(text).map_err(|error| error.to_string())?;
-    if has_nul(&body) { Err("a text in it holds a NUL character".to_owned()) } else { Ok(body) }
+    if has_nul(&body) { Err("a string contains a NUL character".to_owned()) } else { Ok(body) }
 }
 
 /// Wraps a bare payload in the old envelope, because receivers cannot read it otherwise (facts §3.6).
@@ -192,13 +193,13 @@ fn in_envelope(before: &Value, after: Value) -> Result<Value> {
             whole["p"] = after;
             Ok(whole)
         }
-        Some(key) => {
-            Err(Error::usage(format!("the new body has no `{key}`, without which no receiver reads it"))
-                .hint(format!(
-                    "give the whole body, as {} shows it, or only the payload, its `p`",
-                    command!("dlq show ID --payload")
-                )))
-        }
+        Some(key) => Err(Error::usage(format!(
+            "the new body is missing `{key}`, which receivers need in order to read it"
+        ))
+        .hint(format!(
+            "provide the full body as shown by {}, or only the payload (the value of `p`)",
+            command!("dlq show ID --payload")
+        ))),
     }
 }
 

@@ -11,6 +11,7 @@ use crate::changes::selection::Filter;
 use crate::commands::looks::{self, LookFlags};
 use crate::context::Context;
 use crate::domain::printed::{command, quote};
+use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::flags::ids::{IdArgs, status_of_shown};
@@ -22,22 +23,22 @@ use crate::view::Format;
 
 #[derive(Args, Clone, Debug)]
 #[command(
-    after_long_help = "The export has every column of the table, the oldest dead letter first: one JSON object a line, or csv with \
-                             `-o csv`. It has the bodies of the messages as they are stored, with all secrets in them. \
-                             `whizbang dlq import` reads it. So csv has every text as it is stored, also one that a spreadsheet would run \
-                             as a formula."
+    after_long_help = "Exports every column of the table, oldest dead letter first, as one JSON object per line or as CSV with \
+        `-o csv`. Use `whizbang dlq import` to load the file again.\n\nMessage bodies are exported as stored, \
+        including any secrets. CSV values are also written as stored, even those that a spreadsheet would run as \
+        a formula."
 )]
 pub struct Export {
-    /// The dead letters, or their messages; `-` reads ids from standard input. Without ids: every dead letter that matches
-    /// the filter
+    /// IDs of dead letters or their messages; `-` reads IDs from standard input. Defaults to every dead letter that
+    /// matches the filter
     #[arg(value_name = "ID")]
     ids: Vec<String>,
     #[command(flatten)]
     filter: DeadLetterFlags,
-    /// Write to this new file
+    /// Write the export to a new file
     #[arg(long, value_name = "FILE")]
     to: Option<PathBuf>,
-    /// Replace the file if it exists
+    /// Overwrite the file if it exists
     #[arg(long, requires = "to")]
     force: bool,
     #[command(flatten)]
@@ -52,7 +53,7 @@ impl Export {
             Format::Csv => Form::Csv,
             Format::Json | Format::Ids => {
                 return Err(
-                    Error::usage("an export is either ndjson or csv").hint("give `-o ndjson` or `-o csv`")
+                    Error::usage("exports only support ndjson and csv").hint("use `-o ndjson` or `-o csv`")
                 );
             }
         };
@@ -107,15 +108,13 @@ impl Export {
             file.finish()?;
         }
         let place = self.to.as_ref().map(|path| format!(" to {}", path.display())).unwrap_or_default();
-        context.console.note(&format!("{count} dead letters exported{place}"));
+        context.console.note(&format!("exported {}{place}", counted(count, "dead letter", "dead letters")));
         for id in &unknown {
-            context.console.warn(&format!("{id} is neither a dead letter nor a message that has one"));
+            context.console.warn(&format!("no dead letter found for {id}"));
         }
         if let Some(path) = self.to.filter(|_| count > 0) {
-            context.next_step(
-                "to put them back",
-                &command!("dlq import {}", quote(&path.display().to_string())),
-            );
+            context
+                .next_step("to import them", &command!("dlq import {}", quote(&path.display().to_string())));
         }
         Ok(status_of_shown(context.status_of_list(count), count > 0, !unknown.is_empty()))
     }
@@ -124,7 +123,7 @@ impl Export {
 struct ResolvedIds {
     /// The dead letters that were named, by their own ids or by those of their messages.
     letters: Vec<Uuid>,
-    /// The ids of these dead letters and of their messages, for the record.
+    /// The ids of these dead letters and of their messages, for the audit log.
     known: BTreeSet<Uuid>,
     /// The ids that name no dead letter.
     unknown: Vec<String>,

@@ -18,7 +18,7 @@ use crate::view::{InService, Kind};
 
 #[derive(Args, Clone, Debug)]
 pub struct Histogram {
-    /// What to group by
+    /// Field to group by
     #[arg(long, value_enum, default_value_t, value_name = "WHAT")]
     by: GroupBy,
     #[command(flatten)]
@@ -31,22 +31,22 @@ pub struct Histogram {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 enum GroupBy {
-    /// Why they died
+    /// Failure reason
     #[default]
     Reason,
     /// Message type
     Type,
-    /// Where they stand
+    /// Recovery status
     Status,
-    /// Build of the service that they died under
+    /// Service build that dead-lettered the message
     Generation,
-    /// How long ago they died
+    /// Time since the message was dead-lettered
     Age,
-    /// Signature of the error
+    /// Error signature
     Signature,
     /// Stream
     Stream,
-    /// Tenant: which customers are affected
+    /// Tenant, to see which customers are affected
     Tenant,
 }
 
@@ -157,4 +157,4 @@ fn group(counted: Counted, by: GroupBy) -> Group {
 }
 
 pub static KIND: Kind<InService<Bar>> =
-    histogram::kind("dead-letter-histogram", "Dead letters that have something in common");
+    histogram::kind("dead-letter-histogram", "Dead letters that share a value of the grouped field");

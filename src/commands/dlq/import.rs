@@ -19,25 +19,25 @@ use crate::store::record::bulk::Members;
 
 #[derive(Args, Clone, Debug)]
 #[command(
-    after_long_help = "A dead letter that the service has already stays as it is. So an import that was interrupted can be run again \
-                             with the same file. An import does not run any message: `whizbang replay` does."
+    after_long_help = "Dead letters that already exist in the service are left unchanged, so you can safely rerun an interrupted \
+        import with the same file. Importing does not run any messages; use `whizbang replay` for that."
 )]
 pub struct Import {
-    /// The file that `dlq export` wrote; `-` reads standard input
+    /// File created by `dlq export`; `-` reads standard input
     #[arg(value_name = "FILE")]
     file: String,
-    /// Keep their status, so that the service recovers pending ones by itself and at once. Without this flag those that are
-    /// neither recovered nor given up are held
+    /// Keep the original statuses, so the service immediately recovers pending dead letters. By default, dead letters
+    /// are imported as held unless they were recovered or given up
     #[arg(long)]
     as_they_were: bool,
     #[command(flatten)]
     rerun: RerunGuard,
     #[command(flatten)]
     change: ChangeFlags,
-    /// Do nothing if the file has more dead letters
+    /// Abort if the file contains more than N dead letters
     #[arg(long, value_name = "N", help_heading = "Many items")]
     max_items: Option<u64>,
-    /// How many dead letters one transaction inserts
+    /// Number of dead letters to insert per transaction
     #[arg(long, value_name = "N", default_value_t = 500, value_parser = clap::value_parser!(u32).range(1..=10_000), help_heading = "Many items")]
     chunk: u32,
 }
@@ -50,13 +50,13 @@ impl Import {
         let count = ids.len();
         if count == 0 {
             let name = import_file::display_name(&self.file);
-            context.console.warn(&format!("{name} holds no dead letter; nothing is imported"));
+            context.console.warn(&format!("{name} contains no dead letters, so there is nothing to import"));
         }
         if let Some(most) = self.max_items.filter(|&most| count as u64 > most) {
             return Err(Error::new(
                 ExitStatus::Conflict,
                 format!(
-                    "nothing was changed: the file has {count} dead letters, and --max-items allows {most}"
+                    "the file contains {count} dead letters but --max-items is {most}; nothing was changed"
                 ),
             ));
         }

@@ -31,12 +31,13 @@ use crate::view::{Cell, Column, InService, Kind, Lookup, Shape, Shown, WordAt};
 pub struct List {
     #[command(flatten)]
     filter: DeadLetterFlags,
-    /// Order of the rows, by when they died
+    /// Sort order, by the time the message was dead-lettered
     #[arg(long, value_enum, default_value_t, value_name = "ORDER", help_heading = "Page")]
     sort: TimeOrder,
     #[command(flatten)]
     page: PageFlags,
-    /// Exit with 12 if a dead letter is found that is not in FILE yet, and add it there: a cron job pages once for each
+    /// Exit with 12 if a dead letter is not yet listed in FILE, and add it, so that a cron job alerts only once for
+    /// each
     #[arg(long, value_name = "FILE", help_heading = "Page", conflicts_with = "fail_if_found")]
     fail_if_new: Option<PathBuf>,
 }
@@ -44,12 +45,12 @@ pub struct List {
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.fail_if_new.is_some() && context.fleet_member().is_some() {
-            return Err(Error::usage("`--fail-if-new` remembers the dead letters of one database")
-                .hint("use `--fail-if-found`, or run it with `--profile` and a file for each"));
+            return Err(Error::usage("`--fail-if-new` can only track one database")
+                .hint("use `--fail-if-found`, or run each `--profile` separately with its own file"));
         }
         if self.fail_if_new.is_some() && (self.sort == TimeOrder::Oldest || self.page.after.is_some()) {
-            return Err(Error::usage("`--fail-if-new` looks at the newest dead letters")
-                .hint("leave out `--sort` and `--after`; `--limit` has it look at more"));
+            return Err(Error::usage("`--fail-if-new` only checks the newest dead letters")
+                .hint("remove `--sort` and `--after`; raise `--limit` to check more"));
         }
         let typed = self.filter.typed(None);
         let filter = self.filter.filter(&context.settings)?;
@@ -156,7 +157,7 @@ impl listing::List for DeadLetters {
     fn next_steps(&self, first: &Self::Row, service: &str) -> Vec<Step> {
         let Some(ListedLetter { letter, .. }) = first.as_read() else { return Vec::new() };
         vec![
-            ("see the first in full", command!("dlq show {}", letter.dead_letter_id).of(service)),
+            ("show the first one", command!("dlq show {}", letter.dead_letter_id).of(service)),
             ("group by error", command!("dlq groups{}", self.typed).in_whole_fleet()),
         ]
     }
@@ -193,57 +194,57 @@ pub static KIND: Kind<InService<ListedLetter>> = Kind {
     doc: "One dead letter",
     columns: &[
         InService::SERVICE,
-        Column::new("dead_letter_id", "the dead letter").shows(|row| row.letter.dead_letter_id.into()),
-        Column::new("table", "where it came from: outbox, inbox, perspective or broker").spare()
+        Column::new("dead_letter_id", "dead letter ID").shows(|row| row.letter.dead_letter_id.into()),
+        Column::new("table", "source: outbox, inbox, perspective or broker").spare()
             .shows(|row| table_name(&row.letter.source_table).into()),
         Column::new("message_type", "message type; perspective_event for a projection").type_name()
             .shows(|row| row.letter.message_type.clone().into()),
-        Column::new("failure_reason", "why it died").spare()
+        Column::new("failure_reason", "why the message was dead-lettered").spare()
             .shows(|row| row.letter.failure_reason.to_string().into()),
-        Column::new("attempts", "attempts when it died").right().spare()
+        Column::new("attempts", "number of attempts before it was dead-lettered").right().spare()
             .shows(|row| row.letter.attempts.into()),
-        Column::new("dead_lettered_at", "when it died").spare_last()
+        Column::new("dead_lettered_at", "when the message was dead-lettered").spare_last()
             .shows(|row| row.letter.dead_lettered_at.into()),
         Column::new("status", "pending, recovering, held, recovered or given-up").spare()
             .shows(|row| row.letter.recovery_status.to_string().into()),
         Column::new(
             "next",
-            "what happens next: service (recovers it by itself), held, held-until-deploy, held-until-campaign, in-queue (requeued and waiting to run), interrupted (its recovery began and did not end), given-up, done or unknown",
+            "what happens next: service (automatic recovery), held, held-until-deploy, held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery started but did not finish), given-up, done or unknown",
         )
         .spare_last()
         .shows(|row| next_cell(row.next)),
         Column::new(
             "next_at",
-            "when the service recovers it; null with next = service means at its next scan",
+            "when the service will recover it; if next is service, null means at the next scan",
         )
         .ahead()
         .wide()
         .shows(|row| next_at(row.next).into()),
-        Column::new("signature", "signature of the error").wide()
+        Column::new("signature", "error signature").wide()
             .shows(|row| row.letter.error_text.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
-        Column::new("error", "the error, its first 4,000 characters").below()
+        Column::new("error", "first 4,000 characters of the error").below()
             .shows(|row| row.letter.error_text.clone().into()),
-        Column::new("message_id", "the message (event_work_id of a perspective event)").wide()
+        Column::new("message_id", "message ID (event_work_id for a perspective event)").wide()
             .shows(|row| row.letter.source_id.into()),
-        Column::new("stream_id", "the stream").wide().shows(|row| row.letter.stream_id.into()),
-        Column::new("destination", "where an outbox row was to go").wide()
+        Column::new("stream_id", "stream ID").wide().shows(|row| row.letter.stream_id.into()),
+        Column::new("destination", "destination of an outbox message").wide()
             .shows(|row| row.letter.destination.clone().into()),
-        Column::new("perspective_name", "which perspective a projection was for").wide()
+        Column::new("perspective_name", "perspective name, for a projection").wide()
             .shows(|row| row.letter.perspective_name.clone().into()),
-        Column::new("generation", "build of the service that it died under").wide()
+        Column::new("generation", "service build that was running when it was dead-lettered").wide()
             .shows(|row| row.letter.generation.clone().into()),
-        Column::new("recovery_attempts", "how often it was recovered").wide().right()
+        Column::new("recovery_attempts", "number of recovery attempts").wide().right()
             .shows(|row| row.letter.recovery_attempts.into()),
         Column::new("recovered_at", "when it was recovered").wide()
             .shows(|row| row.letter.recovered_at.into()),
-        Column::new("disposition", "what an operator decided").wide()
+        Column::new("disposition", "the operator's decision").wide()
             .shows(|row| row.letter.disposition.to_string().into()),
-        Column::new("fingerprint", "the service's own fingerprint of the error").wide()
+        Column::new("fingerprint", "error fingerprint computed by the service").wide()
             .shows(|row| row.letter.error_fingerprint.clone().into()),
         VERDICT.shows(|row| verdict_cell(row.judgement.as_ref())),
         RULE.shows(|row| rule_cell(row.judgement.as_ref())),
         ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
-        Column::new("tenant", "whose message it is; null where it has no tenant").wide()
+        Column::new("tenant", "the message's tenant; null if it has none").wide()
             .needs(Lookup::Tenant)
             .shows(|row| row.tenant.clone().into()),
     ],

@@ -33,43 +33,43 @@ use crate::error::Result;
 pub enum Command {
     /// List dead letters, newest first
     List(list::List),
-    /// Show them in full, with earlier failures of their messages
+    /// Show dead letters in full, including earlier failures
     Show(show::Show),
-    /// Group dead letters by their error
+    /// Group dead letters by error
     Groups(groups::ByError),
     /// Count dead letters by reason, type, tenant, age or stream
     Histogram(histogram::Histogram),
     /// Compare two dead letters, or one with its event
     Diff(diff::Diff),
-    /// Copy whole dead letters to a file or a pipe
+    /// Export complete dead letters to a file or pipe
     Export(export::Export),
-    /// List what the service will recover by itself, and when
+    /// List dead letters that are due for automatic recovery
     Due(due::Due),
-    /// List what the service tries out and releases by itself
+    /// List the service's canary campaigns for held dead letters
     Campaigns(campaigns::Campaigns),
-    /// Put dead letters back, so that their messages run again
+    /// Replay dead letters so that their messages run again
     Replay(Box<crate::commands::replay::Replay>),
-    /// Correct the body of one and run it as a new message
+    /// Edit a dead letter's body and send it as a new message
     Edit(Box<edit::Edit>),
-    /// Keep the service from recovering them
+    /// Stop the service from recovering dead letters
     Hold(hold::Hold),
-    /// End a hold: the service recovers them by itself again
+    /// Release a hold so that automatic recovery resumes
     Unhold(unhold::Unhold),
-    /// Mark dead letters as given up; they are never retried
+    /// Mark dead letters as given up, so they are never retried
     GiveUp(give_up::GiveUp),
-    /// Ask the service to recover dead letters by itself
+    /// Ask the service to recover dead letters itself
     RetryByService(retry_by_service::RetryByService),
-    /// Read dead letters from a file that `dlq export` wrote
+    /// Import dead letters from a `dlq export` file
     Import(import::Import),
-    /// Write a note on a dead letter
+    /// Add a note to a dead letter
     Note(note::Note),
-    /// Let the service recover them as it does after a deploy
+    /// Trigger the recovery that the service runs after a deploy
     Sweep(sweep::Sweep),
-    /// Have the service put back all that it holds for one error
+    /// Have the service requeue all it holds for one error
     ReleaseCohort(release_cohort::ReleaseCohort),
-    /// Delete those that were recovered or given up long ago
+    /// Delete old dead letters that were recovered or given up
     Purge(purge::Purge),
-    /// Bring back dead letters that `dlq purge` deleted
+    /// Restore dead letters deleted by `dlq purge`
     Restore(restore::Restore),
 }
 

@@ -16,7 +16,7 @@ use crate::flags::reason::ChangeFlags;
 
 #[derive(Args, Clone, Debug)]
 #[command(override_usage = "whizbang dlq note [OPTIONS] [ID]... TEXT")]
-#[command(mut_arg("ids", |arg| arg.help("The dead letters, and last the note as one line; `-` reads ids from standard input. Without ids: every dead letter that matches the filter")))]
+#[command(mut_arg("ids", |arg| arg.help("Dead letter IDs, followed by a one-line note; `-` reads IDs from standard input. Without IDs, applies to every dead letter that matches the filter")))]
 pub struct Note {
     #[command(flatten)]
     selection: Selection<DeadLetterFlags>,
@@ -29,17 +29,16 @@ impl Note {
         let text = self.selection.ids.pop().unwrap_or_default().trim().to_owned();
         if text.is_empty() {
             return Err(Error::usage("the note is empty")
-                .hint("write it behind the ids: `ID 'waits for the carrier'`"));
+                .hint("put the note after the IDs: `ID 'waiting for the carrier'`"));
         }
         if text == "-" || parse_uuid(&text).is_ok() {
-            return Err(Error::usage(
-                "the note is missing: the last word should be the note, and it is an id",
-            )
-            .hint("write it behind the ids: `ID 'waits for the carrier'`"));
+            return Err(Error::usage("the note is missing; the last argument must be the note, not an ID")
+                .hint("put the note after the IDs: `ID 'waiting for the carrier'`"));
         }
         if contains_control(&text) {
-            return Err(Error::usage("the note has control characters")
-                .hint("write the note as one line of plain text"));
+            return Err(
+                Error::usage("the note contains control characters").hint("use a single line of plain text")
+            );
         }
         let author = Author::with_text(context, text.clone())?;
         let about = self.selection.ids.first().filter(|id| parse_uuid(id).is_ok()).cloned();

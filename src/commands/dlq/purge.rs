@@ -1,5 +1,5 @@
-//! `whizbang dlq purge`: deletes dead letters that were recovered or given up long ago. Their rows stay in the record,
-//! from which `dlq restore` brings them back.
+//! `whizbang dlq purge`: deletes dead letters that were recovered or given up long ago. Their rows are saved in the
+//! audit log, from which `dlq restore` restores them.
 
 use std::time::Duration;
 
@@ -23,7 +23,7 @@ use crate::store::record::bulk::Members;
 pub struct Purge {
     #[command(flatten)]
     filter: DeadLetterFlags,
-    /// For how long `dlq restore` can bring them back
+    /// How long purged dead letters can be restored with `dlq restore`
     #[arg(long, value_name = "DURATION", default_value = "30d", value_parser = parse_duration)]
     keep: Duration,
     #[command(flatten)]
@@ -37,8 +37,8 @@ pub struct Purge {
 impl Purge {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         if !self.filter.given().contains_key("older-than") {
-            return Err(Error::usage("a purge deletes old dead letters only, and has to know which are old").hint(
-                "give `--older-than 90d`: they died, and were recovered if they were, longer ago than that",
+            return Err(Error::usage("purge requires --older-than because it only deletes old dead letters").hint(
+                "for example, `--older-than 90d` selects those dead-lettered (and recovered, if applicable) more than 90 days ago",
             ));
         }
         let selection = json!({"filter": self.filter.recorded(&context.settings), "finished": true});

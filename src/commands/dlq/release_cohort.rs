@@ -1,4 +1,4 @@
-//! `whizbang dlq release-cohort`: has the service put back all dead letters that it holds for one error.
+//! `whizbang dlq release-cohort`: has the service requeue all dead letters that it holds for one error.
 
 use std::time::Duration;
 
@@ -22,10 +22,10 @@ use crate::store::service::campaigns;
 
 #[derive(Args, Clone, Debug)]
 pub struct ReleaseCohort {
-    /// The service's fingerprint of the error, as `whizbang dlq campaigns` shows it
+    /// The service's error fingerprint, as shown by `whizbang dlq campaigns`
     #[arg(value_name = "FINGERPRINT")]
     fingerprint: String,
-    /// Spread them over this time rather than all at once
+    /// Spread the releases over this period
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = parse_duration)]
     stagger: Duration,
     #[command(flatten)]
@@ -40,7 +40,7 @@ impl ReleaseCohort {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         if self.bulk.splits() {
             return Err(Error::usage(
-                "the service releases them together: leave out --chunk, and what sets a pace",
+                "the service releases a cohort in one step; remove --chunk and any rate-limiting flags",
             ));
         }
         let fingerprint = self.fingerprint.trim().to_owned();
@@ -48,9 +48,9 @@ impl ReleaseCohort {
         let held = context.store.read(async |tx| campaigns::cohort(tx, &fingerprint).await).await?;
         if held.is_empty() {
             return Err(Error::conflict(format!(
-                "the service holds no dead letter for error '{fingerprint}'"
+                "the service is not holding any dead letters for error '{fingerprint}'"
             ))
-            .hint(format!("{} lists the errors for which it holds any", command!("dlq campaigns"))));
+            .hint(format!("run {} to list errors with held dead letters", command!("dlq campaigns"))));
         }
         let selection = json!({"fingerprint": fingerprint});
         let stagger_seconds = i32::try_from(self.stagger.as_secs()).unwrap_or(i32::MAX);

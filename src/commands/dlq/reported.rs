@@ -35,7 +35,7 @@ fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
             let text = read_file(file, MESSAGE_BYTES)?;
             text.lines().map(|line| parse_uuid(line).map_err(io::Error::other)).collect()
         }
-        Ok(_) => Err(io::Error::other("it is not a regular file")),
+        Ok(_) => Err(io::Error::other("not a regular file")),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(BTreeSet::new()),
         Err(error) => Err(error),
     }
@@ -49,10 +49,11 @@ fn write(file: &Path, ids: &BTreeSet<Uuid>) -> Result<()> {
 }
 
 fn file_error(what: &str, file: &Path, cause: impl Into<anyhow::Error>) -> Error {
-    let message = format!("cannot {what} {}, where the reported dead letters are kept", file.display());
+    let message =
+        format!("could not {what} {}, which tracks the dead letters already reported", file.display());
     Error::new(ExitStatus::Failed, message)
         .because(cause)
-        .hint("name a file of its own with --fail-if-new, in a folder that you may write to")
+        .hint("give --fail-if-new a dedicated file in a writable directory")
 }
 
 #[cfg(test)]

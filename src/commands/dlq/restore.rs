@@ -18,10 +18,10 @@ use crate::store::record::bulk::Members;
 
 #[derive(Args, Clone, Debug)]
 pub struct Restore {
-    /// The operation of the purge, as `audit list --action purge` shows it
+    /// ID of the purge operation, as shown by `audit list --action purge`
     #[arg(value_name = "OPERATION", value_parser = parse_uuid)]
     purge: Uuid,
-    /// Restore only these dead letters; without ids: all
+    /// Restore only these dead letters (all by default)
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     ids: Vec<Uuid>,
     #[command(flatten)]

@@ -17,7 +17,7 @@ use crate::flags::reason::ChangeFlags;
 #[derive(Args, Clone, Debug)]
 pub struct RetryByService {
     // Must come before the flattened flags, whose help heading carries over to later fields.
-    /// When the service recovers them, such as `+2h` [default: now]
+    /// When the service should recover them, such as `+2h` [default: now]
     #[arg(long, value_name = "TIME")]
     at: Option<String>,
     #[command(flatten)]
@@ -32,7 +32,7 @@ pub struct RetryByService {
 
 impl RetryByService {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
-        let at = Moment::new("--at", self.at, "leave it out to retry now")?;
+        let at = Moment::new("--at", self.at, "omit it to retry now")?;
         let author = Author::of(context, Action::RetryByService, &self.change)?;
         let verb = Retrying {
             at,

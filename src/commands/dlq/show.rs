@@ -100,16 +100,18 @@ impl Show {
             }
             let closed = found.elsewhere.unreadable.iter();
             warnings.extend(closed.map(|schema| {
-                format!("schema '{schema}' may not be read; a copy of this dead letter may be there")
+                format!(
+                    "no permission to read schema '{schema}', which may contain a copy of this dead letter"
+                )
             }));
         }
         let missing: Vec<Uuid> = ids.iter().copied().filter(|id| !known.contains(id)).collect();
         let mut others = other_ids::sentences(context, &missing).await?;
         let mut unknown: Vec<String> = missing
             .iter()
-            .map(|id| others.remove(id).unwrap_or_else(|| format!("no dead letter has or is about {id}")))
+            .map(|id| others.remove(id).unwrap_or_else(|| format!("no dead letter found for {id}")))
             .collect();
-        unknown.extend(named.malformed.iter().map(|word| format!("'{word}' is not an id")));
+        unknown.extend(named.malformed.iter().map(|word| format!("'{word}' is not a valid ID")));
         let any_known = !rows.is_empty();
         bodies.record(context, &self.payload.look.why(&context.settings)).await;
         let status = print(context, rows)?;
@@ -127,11 +129,11 @@ fn suggestions(
     has_payload: bool,
     service: &str,
 ) -> Vec<Step> {
-    let put_back = replay.is_some_and(|replay| replay.goes_back);
+    let replayable = replay.is_some_and(|replay| replay.goes_back);
     let steps = [
-        (put_back, ("put it back", command!("replay {id}"))),
-        (!has_payload, ("what is in it", command!("dlq show {id} --payload"))),
-        (true, ("what became of the message", command!("message show {message}"))),
+        (replayable, ("replay it", command!("replay {id}"))),
+        (!has_payload, ("view the payload", command!("dlq show {id} --payload"))),
+        (true, ("trace the message", command!("message show {message}"))),
     ];
     let of = |(label, command): Step| (label, command.of(service));
     steps.into_iter().filter_map(|(helps, step)| helps.then(|| of(step))).collect()
@@ -251,44 +253,44 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
     doc: "One dead letter in full",
     columns: &[
         InService::SERVICE,
-        Column::new("dead_letter_id", "the dead letter").shows(|row| row.letter().dead_letter_id.into()),
-        Column::new("message_id", "the message (event_work_id of a perspective event)")
+        Column::new("dead_letter_id", "dead letter ID").shows(|row| row.letter().dead_letter_id.into()),
+        Column::new("message_id", "message ID (event_work_id for a perspective event)")
             .shows(|row| row.letter().source_id.into()),
-        Column::new("table", "where it came from: outbox, inbox, perspective or broker")
+        Column::new("table", "source: outbox, inbox, perspective or broker")
             .shows(|row| table_name(&row.letter().source_table).into()),
         Column::new("message_type", "message type; perspective_event for a projection")
             .shows(|row| row.letter().message_type.clone().into()),
-        Column::new("stream_id", "the stream").shows(|row| row.letter().stream_id.into()),
-        Column::new("destination", "where an outbox row was to go")
+        Column::new("stream_id", "stream ID").shows(|row| row.letter().stream_id.into()),
+        Column::new("destination", "destination of an outbox message")
             .shows(|row| row.letter().destination.clone().into()),
-        Column::new("perspective_name", "which perspective a projection was for")
+        Column::new("perspective_name", "perspective name, for a projection")
             .shows(|row| row.letter().perspective_name.clone().into()),
-        Column::new("event_id", "the event a projection was about")
+        Column::new("event_id", "ID of the event, for a projection")
             .shows(|row| row.incarnation.event_id.into()),
-        Column::new("at_most_once", "schedule of which it is an occurrence that must run at most once")
+        Column::new("at_most_once", "the schedule, if the message is a scheduled occurrence that must run at most once")
             .shows(|row| row.incarnation.at_most_once.clone().into()),
-        Column::new("failure_reason", "why it died")
+        Column::new("failure_reason", "why the message was dead-lettered")
             .shows(|row| row.letter().failure_reason.to_string().into()),
-        Column::new("attempts", "attempts when it died").shows(|row| row.letter().attempts.into()),
-        Column::new("dead_lettered_at", "when it died").shows(|row| row.letter().dead_lettered_at.into()),
-        Column::new("dead_lettered_by", "which instance moved it; null when an operator did")
+        Column::new("attempts", "number of attempts before it was dead-lettered").shows(|row| row.letter().attempts.into()),
+        Column::new("dead_lettered_at", "when the message was dead-lettered").shows(|row| row.letter().dead_lettered_at.into()),
+        Column::new("dead_lettered_by", "instance that dead-lettered the message; null if an operator did")
             .shows(|row| row.letter().dead_lettered_by.into()),
-        Column::new("generation", "build of the service that it died under")
+        Column::new("generation", "service build that was running when it was dead-lettered")
             .shows(|row| row.letter().generation.clone().into()),
         Column::new("status", "pending, recovering, held, recovered or given-up")
             .shows(|row| row.letter().recovery_status.to_string().into()),
         Column::new(
             "next",
-            "what happens next: service (recovers it by itself), held, held-until-deploy, held-until-campaign, in-queue (requeued and waiting to run), interrupted (its recovery began and did not end), given-up, done or unknown",
+            "what happens next: service (automatic recovery), held, held-until-deploy, held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery started but did not finish), given-up, done or unknown",
         )
         .shows(|row| next_cell(row.next)),
         Column::new(
             "next_at",
-            "when the service recovers it; null with next = service means at its next scan",
+            "when the service will recover it; if next is service, null means at the next scan",
         )
         .ahead()
         .shows(|row| next_at(row.next).into()),
-        Column::new("outlook", "what the service does with it by itself, in words")
+        Column::new("outlook", "description of what the service will do with it automatically")
             .shows(|row| match row.incarnation.never_ran() {
                 true => format!("nothing; {NEVER_RAN}").into(),
                 false => row.letter().outlook(row.next, None).into(),
@@ -297,41 +299,41 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
             .shows(|row| row.incarnation.never_ran().then_some(true).into()),
         Column::new(
             "replay",
-            "what `replay` without further flags would do with it, or why it would refuse; null where that could not be judged",
+            "what `replay` would do without extra flags, or why it would refuse; null if this could not be determined",
         )
         .needs(Lookup::ReplayPlan)
         .shows(|row| row.replay.as_ref().map(Outlook::sentence).into()),
-        Column::new("recovery_attempts", "how often it was recovered")
+        Column::new("recovery_attempts", "number of recovery attempts")
             .shows(|row| row.letter().recovery_attempts.into()),
-        Column::new("last_recovery_at", "when its last recovery began")
+        Column::new("last_recovery_at", "when the last recovery started")
             .shows(|row| row.incarnation.last_recovery_at.into()),
         Column::new("recovered_at", "when it was recovered").shows(|row| row.letter().recovered_at.into()),
-        Column::new("retried_on_generations", "builds of the service under which it was retried")
+        Column::new("retried_on_generations", "service builds on which it was retried")
             .shows(|row| row.incarnation.retried_on_generations.clone().into()),
-        Column::new("disposition", "what an operator decided")
+        Column::new("disposition", "the operator's decision")
             .shows(|row| row.letter().disposition.to_string().into()),
-        Column::new("operator_actor", "which operator acted last")
+        Column::new("operator_actor", "the last operator to act on it")
             .shows(|row| row.incarnation.operator_actor.clone().into()),
-        Column::new("operator_notes", "what operators wrote")
+        Column::new("operator_notes", "notes added by operators")
             .shows(|row| row.incarnation.operator_notes.clone().into()),
         Column::new(
             "also_in",
-            "other schemas that hold the same dead letter, and whether it was recovered there",
+            "other schemas that contain the same dead letter, and whether it was recovered there",
         )
         .shows(|row| row.copies.as_ref().map(|copies| copies.iter().map(place).collect::<Vec<_>>()).into()),
         Column::new("envelope_bytes", "size of the stored envelope on disk, in bytes")
             .shows(|row| row.incarnation.body_bytes.into()),
-        Column::new("signature", "signature of the error, of its first 4,000 characters")
+        Column::new("signature", "error signature, computed from the first 4,000 characters")
             .shows(|row| row.letter().error_text.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
-        Column::new("fingerprint", "the service's own fingerprint of the error")
+        Column::new("fingerprint", "error fingerprint computed by the service")
             .shows(|row| row.letter().error_fingerprint.clone().into()),
         Column::new(
             "campaign",
-            "the service's latest canary campaign for this error: its verdict, its build and where it stands; null without one",
+            "verdict, build and status of the service's latest canary campaign for this error; null if there is none",
         )
         .shows(|row| row.campaign.as_ref().and_then(campaign).into()),
-        Column::new("error", "the whole error text").shows(|row| row.incarnation.whole_error.clone().into()),
-        Column::new("stack", "the frames that the service stored apart, innermost first")
+        Column::new("error", "full error text").shows(|row| row.incarnation.whole_error.clone().into()),
+        Column::new("stack", "stack frames that the service stored separately, innermost first")
             .shows(|row| row.stack.as_ref().map(|frames| frames.join("\n")).into()),
         Column::new(
             "envelope",

@@ -23,7 +23,7 @@ use crate::store::record::bulk::Members;
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("generations", |arg| arg.long("died-under")))]
 pub struct Sweep {
-    /// The build of the service whose start is imitated; dead letters that were swept for it before stay as they are
+    /// Service build to run the sweep for; dead letters already swept for this build are left unchanged
     #[arg(long, value_name = "TAG")]
     generation: String,
     #[command(flatten)]
@@ -41,17 +41,20 @@ impl Sweep {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let generation = self.generation.trim().to_owned();
         if generation.is_empty() || contains_control(&generation) {
-            return Err(Error::usage("the generation is empty or has control characters").hint(format!(
-                "give the tag of a build; {} lists them",
-                command!("dlq histogram --by generation")
-            )));
+            return Err(Error::usage("the generation is empty or contains control characters").hint(
+                format!(
+                    "specify a build tag; run {} to list them",
+                    command!("dlq histogram --by generation")
+                ),
+            ));
         }
         let author = Author::of(context, Action::Sweep, &self.change)?;
         let selection = json!({"filter": self.filter.recorded(&context.settings), "sweep": generation});
         let members = Members::Swept(Box::new(self.filter.filter(&context.settings)?), generation.clone());
         context.console.warn(&format!(
-            "the service puts recovered messages at the end of their streams; before October 2026 it also loses scope, event \
-             flag, flags, handler name, envelope type and partition. {} with the same filter keeps more",
+            "the service requeues recovered messages at the end of their streams, and Whizbang versions before October \
+            2026 also drop the scope, event flag, flags, handler name, envelope type and partition; {} with the same \
+            filter preserves more",
             command!("replay")
         ));
         let verb = Sweeping {

@@ -75,18 +75,18 @@ pub static KIND: Kind<Finding> = Kind {
     doc: "One finding about the server, the session or a service",
     columns: &[
         Column::new("status", "ok, note, warning or problem").shows(|finding| finding.status.name().into()),
-        Column::new("check", "what was checked, stable").shows(|finding| finding.check.into()),
+        Column::new("check", "stable name of the check").shows(|finding| finding.check.into()),
         Column::service().shows(|finding| finding.service.clone().into()),
-        Column::new("finding", "what was found").shows(|finding| finding.text.clone().into()),
-        Column::new("remedies", "what to do, as sentences or statements")
+        Column::new("finding", "description of the finding").shows(|finding| finding.text.clone().into()),
+        Column::new("remedies", "suggested fixes, as text or statements to run")
             .shows(|finding| finding.remedies.clone().into()),
     ],
     id: "check",
     shape: Shape::Advice,
     summary: &[
-        ("ok", "findings as they should be"),
-        ("note", "findings to be known"),
-        ("warning", "findings to be looked at"),
-        ("problem", "findings that keep something from working"),
+        ("ok", "number of checks that passed"),
+        ("note", "number of informational findings"),
+        ("warning", "number of findings worth investigating"),
+        ("problem", "number of findings that stop something from working"),
     ],
 };

@@ -26,14 +26,14 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
     let incomplete = verbs(expected.iter().copied().filter(|one| !one.held));
     if !incomplete.is_empty() {
         let finding =
-            Finding::new(Status::Warning, CHECK, format!("grants are missing for: {}", list(&incomplete)));
+            Finding::new(Status::Warning, CHECK, format!("missing grants for: {}", list(&incomplete)));
         findings.push(
             privileges::missing(expected.into_iter(), &role).into_iter().fold(finding, Finding::remedy),
         );
     }
     if !purposes.contains(&Purpose::Acting) && !other.is_empty() {
         let grants = command!("migrate grants --role NAME");
-        let text = format!("this role can't change messages; {grants} prints the grants for that");
+        let text = format!("this role can't change messages; run {grants} to print the required grants");
         findings.push(Finding::ok(CHECK, text));
     }
     Ok(findings)

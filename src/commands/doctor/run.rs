@@ -10,6 +10,7 @@ use super::{server, service};
 use crate::context::Context;
 use crate::domain::printed::command;
 use crate::domain::scope::Scope;
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::store::record::migrate;
 use crate::store::service::capabilities::run_migrations;
@@ -55,16 +56,19 @@ fn found_services(services: &[String]) -> Finding {
         0 => Finding::new(
             Status::Problem,
             "services",
-            "this database has no Whizbang service: no schema has a table wh_outbox",
+            "no Whizbang service found in this database (no schema has a wh_outbox table)",
         )
-        .remedy(format!("check the database with {}", command!("config show --origin")))
+        .remedy(format!(
+            "check which database you are connected to with {}",
+            command!("config show --origin")
+        ))
         .remedy(format!(
             "run {} to create a Whizbang schema in an empty database",
             command!("migrate run --stand-alone")
         )),
         1 => Finding::ok("services", format!("one service: {list}")),
         count => Finding::new(Status::Note, "services", format!("{count} services: {list}"))
-            .remedy("name one with `--schema`; reads also take `--all-schemas`"),
+            .remedy("choose one with `--schema`; read-only commands also accept `--all-schemas`"),
     }
 }
 
@@ -82,17 +86,20 @@ fn our_schema(status: &migrate::Status) -> Finding {
     let version = status.migrations.iter().map(|migration| migration.version).max().unwrap_or_default();
     let remedy = run_migrations();
     match (status.schema_exists, pending) {
-        (true, 0) => Finding::ok(CHECK, format!("schema whizbang_operator is at version {version}")),
+        (true, 0) => Finding::ok(CHECK, format!("the whizbang_operator schema is at version {version}")),
         (false, _) => Finding::new(
             Status::Warning,
             CHECK,
-            "schema whizbang_operator is missing, so every change is refused",
+            "the whizbang_operator schema is missing, so all changes are refused",
         )
         .remedy(remedy),
         (true, _) => Finding::new(
             Status::Warning,
             CHECK,
-            format!("schema whizbang_operator is {pending} versions behind this program"),
+            format!(
+                "the whizbang_operator schema has {}",
+                counted(pending, "pending migration", "pending migrations")
+            ),
         )
         .remedy(remedy),
     }

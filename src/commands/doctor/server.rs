@@ -52,7 +52,7 @@ async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
     if store.is_direct().await? {
         return Ok(vec![
             tls(server.tls, server.local, &encryption(server)),
-            Finding::ok("pooler", "none: the connection goes straight to the server"),
+            Finding::ok("pooler", "none (direct connection to the server)"),
         ]);
     }
     // The server only sees the pooler's connection, not ours.
@@ -63,16 +63,15 @@ async fn transport(store: &mut Store, server: &Server) -> Result<Vec<Finding>> {
     };
     let local = matches!(store.target().server.host.value, Host::Socket(_));
     Ok(vec![
-        tls(store.is_encrypted().await?, local, "encrypted as far as the pooler"),
+        tls(store.is_encrypted().await?, local, "encrypted up to the pooler"),
         Finding::new(
             Status::Note,
             "pooler",
             format!(
-                "the connection goes through a pooler; only `migrate run` does not work that way. The pooler's own \
-                 connection to the server is {behind}"
+                "connected through a pooler, which works for everything except `migrate run`; the pooler's connection to the server is {behind}"
             ),
         )
-        .remedy("connect to the server itself for `migrate run`"),
+        .remedy("connect directly to the server for `migrate run`"),
     ])
 }
 
@@ -83,15 +82,15 @@ fn version(server: &Server) -> Finding {
         ..14 => Finding::new(
             Status::Problem,
             "server",
-            format!("{version} is older than 14, the oldest that is supported"),
+            format!("{version} is not supported; the minimum version is 14"),
         )
         .remedy("upgrade the server"),
         _ => Finding::new(
             Status::Warning,
             "server",
-            format!("{version} is newer than 18, the newest that is tested"),
+            format!("{version} is untested; the latest tested version is 18"),
         )
-        .remedy("look for a newer version of this program"),
+        .remedy("check for a newer version of whizbang"),
     }
 }
 
@@ -100,33 +99,41 @@ fn encryption(server: &Server) -> String {
     format!("encrypted: {}, {}", text(&server.tls_version), text(&server.tls_cipher))
 }
 
-/// Reports on the encryption of this program's own connection.
+/// Reports on the encryption of whizbang's own connection.
 fn tls(encrypted: bool, local: bool, how: &str) -> Finding {
     match (encrypted, local) {
         (true, _) => Finding::ok("tls", how),
-        (false, true) => Finding::ok("tls", "none, over a Unix socket"),
+        (false, true) => Finding::ok("tls", "not used (Unix socket)"),
         (false, false) => Finding::new(Status::Warning, "tls", "the connection is not encrypted")
-            .remedy("turn on TLS at the other end, and set sslmode=verify-full with sslrootcert"),
+            .remedy("enable TLS on the server or pooler, and set sslmode=verify-full and sslrootcert"),
     }
 }
 
 fn role(server: &Server) -> Finding {
     let role = &server.role;
     if !server.superuser {
-        return Finding::ok("role", format!("role {role}, no superuser"));
+        return Finding::ok("role", format!("role {role} is not a superuser"));
     }
-    Finding::new(Status::Warning, "role", format!("role {role} is a superuser, whom no privilege limits"))
-        .remedy(format!(
-            "use another role, with the grants that {} prints",
-            command!("migrate grants --role NAME")
-        ))
+    Finding::new(
+        Status::Warning,
+        "role",
+        format!("role {role} is a superuser and bypasses all privilege checks"),
+    )
+    .remedy(format!(
+        "use a different role with the grants printed by {}",
+        command!("migrate grants --role NAME")
+    ))
 }
 
 fn access(server: &Server) -> Finding {
-    let remedy = "connect to the primary for changes; every read works here";
+    let remedy = "connect to the primary to make changes; read-only commands work here";
     if server.in_recovery {
-        Finding::new(Status::Note, "access", "this is a standby: it refuses changes, and may lag behind")
-            .remedy(remedy)
+        Finding::new(
+            Status::Note,
+            "access",
+            "this server is a standby, so it refuses changes and may lag behind",
+        )
+        .remedy(remedy)
     } else if server.read_only {
         Finding::new(Status::Note, "access", "default_transaction_read_only is on, so changes are refused")
             .remedy(remedy)
@@ -137,12 +144,12 @@ fn access(server: &Server) -> Finding {
 
 fn sessions(server: &Server) -> Finding {
     if server.sees_sessions {
-        return Finding::ok("sessions", "sessions of other roles are seen");
+        return Finding::ok("sessions", "other roles' sessions are visible");
     }
     Finding::new(
         Status::Note,
         "sessions",
-        "sessions of other roles are not seen: an instance counts as live by its heartbeat and lock alone",
+        "other roles' sessions are not visible, so live instances are detected only by heartbeat and lock",
     )
     .remedy(format!("GRANT pg_read_all_stats TO {};", quoted(&server.role)))
 }
@@ -152,14 +159,14 @@ fn clock(server: i64, before: i64, after: i64) -> Finding {
     let micros = if server < before { before - server } else { (server - after).max(0) };
     let difference = Duration::from_micros(micros.unsigned_abs());
     if difference < CLOCK_TOLERANCE {
-        return Finding::ok("clock", "this machine and the server agree");
+        return Finding::ok("clock", "the local and server clocks agree");
     }
     let (shown, which) = (
         humantime::format_duration(Duration::from_secs(difference.as_secs())),
         if server < before { "behind" } else { "ahead of" },
     );
-    Finding::new(Status::Warning, "clock", format!("the server's clock is {shown} {which} this machine's"))
-        .remedy("synchronise the clocks; rows follow the server's, and so do the times in reports")
+    Finding::new(Status::Warning, "clock", format!("the server clock is {shown} {which} the local clock"))
+        .remedy("synchronize the clocks; rows and reports use the server's time")
 }
 
 fn local_micros() -> i64 {

@@ -22,7 +22,7 @@ use crate::store::service::privileges;
 use crate::store::service::rerun::PURGE_MARKERS;
 use crate::store::service::streams::{self, BlockedFilter};
 
-/// The time limit for a search without an index.
+/// The timeout for a search without an index.
 const SCAN_LIMIT: Duration = Duration::from_secs(2);
 
 /// Checks a service, using a separate transaction for each check.
@@ -57,7 +57,7 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
         .read_of(service, async |tx| {
             let mut around = streams::circumstances(tx).await?;
             if parts::bound(tx, Part::Outbox).is_some() {
-                let gap = "the outbox is too large to search quickly for messages that are late to be grouped; `--thorough` does";
+                let gap = "the outbox is too large to check quickly for messages that are overdue for grouping; use `--thorough`";
                 return Ok(hindrances(&around, tx.capabilities(), Some(gap)));
             }
             let outbox = BlockedFilter {
@@ -93,27 +93,32 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
 fn era(capabilities: &Capabilities) -> Finding {
     let era = capabilities.era();
     let dead_letters = match (capabilities.dead_letters(), capabilities.dead_letters_in_public) {
-        (false, _) => "no dead letters",
+        (false, _) => "no dead-letter support",
         (true, true) => "dead letters in public, shared by all services",
-        (true, false) => "dead letters in its own schema",
+        (true, false) => "dead letters in the service's schema",
     };
-    let inbox = if capabilities.split_inbox() { "inbox split in two" } else { "inbox in one table" };
+    let inbox =
+        if capabilities.split_inbox() { "inbox split across two tables" } else { "inbox in one table" };
     let text = format!("era {era}: {dead_letters}, {inbox}");
     if capabilities.dead_letters() {
         return Finding::ok("era", text);
     }
     Finding::new(Status::Warning, "era", text)
-        .remedy("upgrade the service's Whizbang library to June 2026 or later; until then a failing row is tried again without end")
+        .remedy("upgrade the service's Whizbang library to June 2026 or later; until then, failing messages are retried indefinitely")
 }
 
 /// Reports unknown objects. `tried` has what went wrong in the trial of the service's functions, if anything.
 fn unknown_schema(unknown: &str, tried: Result<Option<String>>) -> Result<Finding> {
     let finding = |status, trial: &str| {
-        Finding::new(status, "unknown-schema", format!("this version doesn't know {unknown}; {trial}"))
+        Finding::new(
+            status,
+            "unknown-schema",
+            format!("this version of whizbang doesn't recognize {unknown}; {trial}"),
+        )
     };
     let finding = match tried {
         Ok(None) => finding(Status::Warning, "the service's functions still work as expected"),
-        Ok(Some(wrong)) => finding(Status::Problem, &format!("in a trial {wrong}"))
+        Ok(Some(wrong)) => finding(Status::Problem, &format!("in a test run, {wrong}"))
             .remedy("changes are refused unless you use `--allow-unknown-schema`"),
         Err(error) if error.status() == ExitStatus::Forbidden => {
             finding(Status::Warning, "a read-only session can't test the service's functions")
@@ -128,26 +133,24 @@ fn functions(functions: &[Function], dead_letters: bool) -> Vec<Finding> {
     let here: BTreeSet<&str> = functions.iter().map(|function| function.name.as_str()).collect();
     let missing: Vec<&str> = REQUIRED.into_iter().filter(|name| !here.contains(name)).collect();
     if dead_letters && !missing.is_empty() {
-        let text = format!("functions of the service are missing: {}", missing.join(", "));
+        let text = format!("missing service functions: {}", missing.join(", "));
         findings.push(
             Finding::new(Status::Problem, "functions", text)
-                .remedy("start the service once, which creates its functions"),
+                .remedy("start the service once to create its functions"),
         );
     }
     for function in functions.iter().filter(|function| function.overloads.len() > 1) {
         let Function { name, overloads } = function;
-        let text = format!(
-            "{name} has {} versions in the database, all but one of them left over: calls may fail",
-            overloads.len()
-        );
+        let text =
+            format!("{name} has {} overloads but should have only one, so calls may fail", overloads.len());
         let finding = Finding::new(Status::Problem, "functions", text)
-            .remedy("compare with the service's library, and drop those that it does not have:");
+            .remedy("drop the overloads that the service's library doesn't define:");
         findings.push(overloads.iter().fold(finding, |finding, arguments| {
             finding.remedy(format!("DROP FUNCTION {name}({arguments});"))
         }));
     }
     if findings.is_empty() {
-        findings.push(Finding::ok("functions", "the service's functions are there, each once"));
+        findings.push(Finding::ok("functions", "the service's functions are present, with no duplicates"));
     }
     findings
 }
@@ -170,7 +173,7 @@ fn indexes(indexes: &Indexes) -> Vec<Finding> {
             .remedy(format!("{verb} INDEX CONCURRENTLY {name};"))
     }));
     if findings.is_empty() {
-        findings.push(Finding::ok("indexes", "every query has its index"));
+        findings.push(Finding::ok("indexes", "no indexes are missing"));
     }
     findings
 }
@@ -193,21 +196,24 @@ fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
     if live > 0 {
         return Finding::ok("instances", text);
     }
-    Finding::new(Status::Warning, "instances", format!("{text}: no instance runs the messages that wait"))
-        .remedy("start the service; if it runs, look in its log for why its heartbeats do not arrive")
+    Finding::new(Status::Warning, "instances", format!("{text}; no instance is processing waiting messages"))
+        .remedy(
+            "start the service; if it is already running, check its logs for why heartbeats aren't arriving",
+        )
 }
 
 fn twins(twins: &Twins) -> Finding {
     let Twins { twins, unrecovered_in_public } = twins;
     if *twins == 0 {
-        return Finding::ok("twin-dead-letters", "no dead letter is in public as well");
+        return Finding::ok("twin-dead-letters", "no dead letters are duplicated in the public schema");
     }
     let text = format!(
-        "{twins} dead letters are in public as well, {unrecovered_in_public} of those copies unrecovered"
+        "{} duplicated in the public schema ({unrecovered_in_public} unrecovered there)",
+        counted(*twins, "dead letter is", "dead letters are")
     );
     Finding::new(Status::Warning, "twin-dead-letters", text)
         .remedy("replay from the service's schema only; no service reads the copies in public")
-        .remedy("ask the service's team to delete the copies in public when all services have moved")
+        .remedy("ask the service's team to delete the copies in public once all services have migrated")
 }
 
 /// Reports what is left of streams that the service has purged.
@@ -218,7 +224,7 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     }
     let left = erasure::leftovers(tx, None).await?;
     if left.is_empty() {
-        return Ok(vec![Finding::ok(CHECK, "nothing is left of purged streams")]);
+        return Ok(vec![Finding::ok(CHECK, "no data remains from purged streams")]);
     }
     let text = format!(
         "{} {} and {} in the audit log",
@@ -228,7 +234,7 @@ async fn purged_streams(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     );
     let erase = command!("stream erase --all").of(tx.capabilities().service.as_str());
     let finding = Finding::new(Status::Warning, CHECK, text)
-        .remedy("delete them, because they hold payloads and the service may recover the dead letters:")
+        .remedy("delete them, because they contain payloads and the service may recover the dead letters:")
         .remedy(erase.line());
     Ok(vec![finding])
 }
@@ -237,16 +243,19 @@ fn unplaced(found: &OddRows) -> Finding {
     let OddRows { count, earliest } = found;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();
     match count {
-        0 => Finding::ok("outbox-position", "every waiting outbox message has its position"),
+        0 => Finding::ok("outbox-position", "every waiting outbox message has a position"),
         count => Finding::new(
             Status::Problem,
             "outbox-position",
             format!(
-                "{count} waiting outbox messages have no position, and may be published twice: {}",
+                "{} no position and may be published twice: {}",
+                counted(*count, "waiting outbox message has", "waiting outbox messages have"),
                 ids.join(", ")
             ),
         )
-        .remedy("ask who inserted them; a row gets its position where the column is not written"),
+        .remedy(
+            "find out what inserted them; a row is assigned a position when the INSERT omits that column",
+        ),
     }
 }
 
@@ -260,15 +269,15 @@ fn hindrances(around: &Circumstances, has: &Capabilities, gap: Option<&str>) -> 
     };
     let mut findings = Vec::new();
     if around.split_inbox {
-        let fine = "no message keeps others of the inbox from running";
+        let fine = "no message is blocking the rest of the inbox";
         findings.push(found("inbox-claims", Status::Problem, around.starved(Some(&has.service)), fine));
     }
     if has.column("wh_outbox", "sequence_hold_until") {
-        let fine = "no outbox message waits for the commit sequence of its event";
+        let fine = "no outbox message is waiting for its event's commit sequence";
         findings.push(found("outbox-sequence", Status::Warning, around.unstamped(), fine));
     }
     if has.column("wh_outbox", "coalesce_group") {
-        let fine = "no outbox message is late to be grouped with others";
+        let fine = "no outbox message is overdue for grouping";
         findings.push(match (around.grouped(), gap) {
             (None, Some(gap)) => Finding::new(Status::Note, "outbox-grouping", gap),
             (late, _) => found("outbox-grouping", Status::Warning, late, fine),
@@ -288,16 +297,16 @@ fn stateless(found: &OddRows, service: &str) -> Finding {
     let OddRows { count, earliest } = found;
     let ids: Vec<String> = earliest.iter().map(ToString::to_string).collect();
     let rows = match count {
-        0 => return Finding::ok("inbox-state", "every inbox message has its row in wh_inbox_state"),
+        0 => return Finding::ok("inbox-state", "every inbox message has a row in wh_inbox_state"),
         1 => "1 inbox message has".to_owned(),
         count => format!("{count} inbox messages have"),
     };
-    let which = if *count > ids.len() as i64 { "the earliest" } else { "namely" };
+    let which = if *count > ids.len() as i64 { "starting with" } else { "namely" };
     Finding::new(
         Status::Problem,
         "inbox-state",
-        format!("{rows} no row in wh_inbox_state and can never run: {which} {}", ids.join(", ")),
+        format!("{rows} no row in wh_inbox_state and can never run, {which} {}", ids.join(", ")),
     )
-    .remedy("give each its row, so that it can run:")
+    .remedy("create the missing rows so that the messages can run:")
     .remedy(command!("retry {}", ids.join(" ")).of(service).line())
 }

@@ -39,7 +39,7 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
     let service = tx.capabilities().service.clone();
     match other_ids::find(tx, &[id]).await?.remove(&id) {
         Some(OtherId::Message { .. }) | None => {}
-        // Our record would only repeat what the dead letter says.
+        // The audit log would only repeat what the dead letter says.
         Some(OtherId::Recorded { .. }) if !groups.is_empty() => {}
         Some(other) => {
             let commands = other.commands(id).into_iter();

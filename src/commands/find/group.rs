@@ -258,9 +258,9 @@ impl Group {
             [one] => Some(one.sentence()),
             all if back == all.len() => None,
             [first, ..] if back == 0 => {
-                Some(format!("a replay puts none of them back; of the first it says: {}", first.why))
+                Some(format!("a replay would skip all of them; reason for the first: {}", first.why))
             }
-            _ => Some(format!("a replay puts {back} of them back, and says why not the others")),
+            _ => Some(format!("a replay would requeue {back} of them and explain why it skips the rest")),
         }
     }
 

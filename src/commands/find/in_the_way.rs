@@ -18,7 +18,7 @@ use crate::store::service::streams::{self, BlockedFilter};
 /// The most streams that are explained. If more were found, only stuck ones are considered.
 const EXPLAINED: usize = 3;
 
-/// The time limit of each query. `--within` covers only the search itself.
+/// The timeout for each query. `--within` covers only the search itself.
 const QUERY_LIMIT: Duration = Duration::from_secs(1);
 
 /// Adds advice to the groups whose messages are blocked or failing.
@@ -66,7 +66,7 @@ pub async fn advise(context: &mut Context<'_>, service: &str, groups: &mut [Grou
             groups[group].add_advice(advice, others);
         }
     }
-    // A message may fail for ever in a stream that does not count as stuck.
+    // A message may fail indefinitely in a stream that does not count as stuck.
     let failing = groups.iter_mut().filter_map(|group| {
         let (hit, table) = (group.failing()?, group.table()?);
         explained.insert((hit.stream_id, table)).then_some((hit.id, table, group))

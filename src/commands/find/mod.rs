@@ -30,13 +30,13 @@ const MAX_JUDGED: usize = 50;
 
 #[derive(Args, Clone, Debug)]
 pub struct Find {
-    /// An order number, a tenant, an id of anything, or a part of an error; in any case of letters
+    /// Order number, tenant, any ID or part of an error (case-insensitive)
     #[arg(value_name = "TEXT", required = true)]
     text: Vec<String>,
-    /// Stop looking after this long, and say what was not reached
+    /// Stop searching after this long and report what was not searched
     #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = parse_duration)]
     within: Duration,
-    /// Look only there, and inside of messages even where the text is a known id
+    /// Search only here, and search message contents even if the text is a known ID
     #[arg(long = "in", value_enum, value_name = "PLACE")]
     places: Vec<SearchArea>,
 }
@@ -47,7 +47,7 @@ pub struct Find {
 enum SearchArea {
     /// Dead letters
     DeadLetters,
-    /// Rows of outbox, inbox and projections
+    /// Outbox, inbox and projection rows
     Work,
     /// The event store
     Events,
@@ -88,8 +88,8 @@ impl Find {
     /// Searches failed messages first, then waiting ones, then the event store.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let sought = SearchText::new(&self.text.join(" ")).ok_or_else(|| {
-            Error::usage("there is nothing to look for")
-                .hint("give an order number, a tenant, an id or a part of an error")
+            Error::usage("the search text is empty")
+                .hint("specify an order number, a tenant, an ID or part of an error")
         })?;
         let begun = Clock::now();
         // A limit that would overflow the clock is replaced by one day.
@@ -116,7 +116,9 @@ impl Find {
         for ServiceResults { service, groups, .. } in &mut results {
             // The hits matter more than the advice, so a failure here is only a note.
             if let Err(error) = in_the_way::advise(context, service, groups).await {
-                context.console.note(&format!("what is in the way of these messages is not known: {error}"));
+                context
+                    .console
+                    .note(&format!("could not determine what is blocking these messages: {error}"));
             }
             // Advice that frees several messages comes first.
             groups.sort_by_key(|group| !group.holds_up_others());
@@ -224,7 +226,7 @@ impl Find {
         let status = context.emit(&KIND, &rows, &summary)?;
         if nothing && context.console.layout().is_for_people() {
             context.console.print(&format!(
-                "Nothing has `{}`.\n{}.\n",
+                "No matches for `{}`.\n{}.\n",
                 sought.text(),
                 describe_extents(&extents)
             ))?;
@@ -234,9 +236,9 @@ impl Find {
             let (text, within, place_name) = (quote(sought.text()), self.longer_limit(), place.name());
             let again = command!("find {text} --in {place_name} --within {within}");
             context.console.note(&match extent.enough {
-                true => format!("more than {ENOUGH} {} have it; only the newest are counted", place.rows()),
+                true => format!("more than {ENOUGH} {} match; only the newest are counted", place.rows()),
                 false => format!(
-                    "not all {} were searched within {}; to search them: {}",
+                    "could not search all {} within {}; to search longer: {}",
                     place.rows(),
                     exact(self.within),
                     again.line()
@@ -246,7 +248,7 @@ impl Find {
         Ok(status)
     }
 
-    /// The time limit to suggest for another try.
+    /// The timeout to suggest for a retry.
     fn longer_limit(&self) -> String {
         duration::argument(self.within.saturating_mul(12).max(Duration::from_secs(60)))
     }
@@ -278,14 +280,14 @@ fn extents(results: &[ServiceResults]) -> Vec<Extent> {
     extents
 }
 
-/// Says what was searched, such as `Looked at 40 dead letters and 12 events`.
+/// Says what was searched, such as `Searched 40 dead letters and 12 events`.
 fn describe_extents(extents: &[Extent]) -> String {
     let seen: Vec<String> =
         extents.iter().map(|extent| format!("{} {}", extent.rows, extent.place.rows())).collect();
     match seen.split_last() {
-        Some((last, [])) => format!("Looked at {last}"),
-        Some((last, others)) => format!("Looked at {} and {last}", others.join(", ")),
-        None => "No place was searched".to_owned(),
+        Some((last, [])) => format!("Searched {last}"),
+        Some((last, others)) => format!("Searched {} and {last}", others.join(", ")),
+        None => "Nothing was searched".to_owned(),
     }
 }
 
@@ -298,42 +300,42 @@ pub struct SearchLine {
 pub static KIND: Kind<InService<SearchLine>> = Kind {
     name: "found",
     version: 1,
-    doc: "Rows of one place that have the text at the same place inside of them",
+    doc: "Rows from one source that match the text in the same field",
     columns: &[
         InService::SERVICE,
-        Column::new("count", "how many there are").right().shows(|line| line.group.count().into()),
+        Column::new("count", "number of matches").right().shows(|line| line.group.count().into()),
         Column::new(
             "place",
-            "where they are: dead-letters, outbox, inbox, perspective or events; of an id also event, stream, operation, schedule, instance, record or saga",
+            "where the matches are: dead-letters, outbox, inbox, perspective or events; for an ID, also event, stream, operation, schedule, instance, record or saga",
         )
         .shows(|line| line.group.place_name().into()),
         Column::new(
             "found_in",
-            "where inside of them the text is: id, error, or a place as `--where` takes it",
+            "the field that matched: id, error or a path in `--where` syntax",
         )
         .shows(|line| line.group.found_in().into()),
-        Column::new("at", "when the newest of them died or was stored")
+        Column::new("at", "when the newest match was dead-lettered or stored")
             .shows(|line| line.group.hits().iter().map(|hit| hit.at).max().into()),
-        Column::new("standing", "how they stand, each with its number where that differs")
+        Column::new("standing", "status of the matches, with counts if they differ")
             .shows(|line| line.group.standing().into()),
-        Column::new("id", "the first of them: those that failed come first, then the newest").wide()
+        Column::new("id", "ID of the first match, ordered by failed first, then newest").wide()
             .shows(|line| line.group.first_id().into()),
-        Column::new("ids", "all of them").wide().shows(|line| line.group.ids().into()),
-        Column::new("message_type", "message type of the first; the perspective of a projection").wide()
+        Column::new("ids", "IDs of all matches").wide().shows(|line| line.group.ids().into()),
+        Column::new("message_type", "message type of the first match, or the perspective name for a projection").wide()
             .shows(|line| line.group.hits().first().and_then(|hit| hit.message_type.clone()).into()),
-        Column::new("stream_id", "stream of the first").wide()
+        Column::new("stream_id", "stream ID of the first match").wide()
             .shows(|line| line.group.hits().first().and_then(|hit| hit.stream_id).into()),
-        Column::new("next", "the next command to run, and what to know before")
+        Column::new("next", "the next command to run, and what to know before running it")
             .shows(|line| line.group.next(&line.service, &line.sought).into()),
     ],
     id: "id",
     shape: Shape::Advice,
     summary: &[
-        ("text", "what was looked for"),
-        ("within", "the time limit"),
+        ("text", "the search text"),
+        ("within", "the search timeout"),
         (
             "searched",
-            "each place that was searched, in its order, with how many rows were looked at and whether that was all of them; empty where an index found the id",
+            "the sources searched, in order, with the number of rows examined and whether the search was complete; empty if the ID was found through an index",
         ),
     ],
 };

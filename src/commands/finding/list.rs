@@ -23,7 +23,7 @@ use crate::view::{Column, InService, Kind, Shape, Shown};
 pub struct List {
     #[command(flatten)]
     filter: FilterFlags,
-    /// Which findings come first, by the time at which a check first saw them
+    /// Sort order, by when the finding was first seen
     #[arg(long, value_enum, default_value_t, value_name = "ORDER", help_heading = "Page")]
     sort: TimeOrder,
     #[command(flatten)]
@@ -34,22 +34,22 @@ pub struct List {
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 struct FilterFlags {
-    /// Only findings of this invariant
+    /// Only findings for this invariant
     #[arg(long = "invariant", value_name = "NAME")]
     invariants: Vec<String>,
-    /// Only findings that a check first saw since this time, such as `12h`
+    /// Only findings first seen since this time, such as `12h`
     #[arg(long, alias = "newer-than", value_name = "TIME|DURATION")]
     since: Option<String>,
-    /// Only findings that a check first saw before this time
+    /// Only findings first seen before this time
     #[arg(long, alias = "older-than", value_name = "TIME|DURATION")]
     until: Option<String>,
     /// Only findings in this state
     #[arg(long = "state", value_name = "STATE", value_parser = PossibleValuesParser::new(STATES))]
     states: Vec<String>,
-    /// Only findings that are this severe
+    /// Only findings with this severity
     #[arg(long = "severity", value_name = "SEVERITY", value_parser = PossibleValuesParser::new(Severity::ALL.map(Severity::name)))]
     severities: Vec<String>,
-    /// Only findings about this saga, by its name or its id
+    /// Only findings for this saga, by name or ID
     #[arg(long = "saga", value_name = "NAME|ID")]
     sagas: Vec<String>,
 }
@@ -63,7 +63,7 @@ impl List {
         let mut findings = Findings { filter, order: self.sort, first: None };
         let status = listing::run(context, &mut findings, &self.page).await?;
         if let Some(id) = findings.first {
-            context.next_step("to see the first of them and what helps", &command!("finding show {id}"));
+            context.next_step("to see details of the first one", &command!("finding show {id}"));
         }
         Ok(status)
     }
@@ -130,46 +130,46 @@ impl listing::List for Findings {
 pub static KIND: Kind<InService<Finding>> = Kind {
     name: "invariant-findings",
     version: 1,
-    doc: "One finding: something that violated an invariant, and what became of it",
+    doc: "One finding: an invariant violation and its current state",
     columns: &[
-        Column::new("finding_id", "the finding").spare_last().shows(|finding| finding.finding_id.into()),
-        Column::new("invariant", "the invariant").whole().shows(|finding| finding.invariant.clone().into()),
-        Column::new("key", "what violated it: a saga, a message, or what the query calls its key").whole()
+        Column::new("finding_id", "finding ID").spare_last().shows(|finding| finding.finding_id.into()),
+        Column::new("invariant", "invariant name").whole().shows(|finding| finding.invariant.clone().into()),
+        Column::new("key", "what violated the invariant: a saga, a message or the key returned by the query").whole()
             .shows(|finding| finding.key.clone().into()),
         Column::new(
             "state",
-            "open, closed (the last check did not find it again) or resolved (a person settled it, and it has not changed since)",
+            "open, closed (not found by the latest check) or resolved (resolved by an operator and unchanged since)",
         ).shows(|finding| finding.state.clone().into()),
         Column::new("severity", "warning or critical").spare()
             .shows(|finding| finding.severity.clone().into()),
-        Column::new("first_seen_at", "when a check first saw it").spare_last()
+        Column::new("first_seen_at", "when it was first seen").spare_last()
             .shows(|finding| finding.first_seen_at.into()),
-        Column::new("last_seen_at", "when a check last saw it").spare()
+        Column::new("last_seen_at", "when it was last seen").spare()
             .shows(|finding| finding.last_seen_at.into()),
-        Column::new("saga_id", "the saga that it is about").shows(|finding| finding.saga_id.clone().into()),
-        Column::new("occurrences", "how many checks saw it").right().spare()
+        Column::new("saga_id", "the related saga").shows(|finding| finding.saga_id.clone().into()),
+        Column::new("occurrences", "number of checks that found it").right().spare()
             .shows(|finding| finding.occurrences.into()),
-        Column::new("details", "what the query last said about it").spare()
+        Column::new("details", "latest details returned by the query").spare()
             .shows(|finding| finding.details.clone().into()),
-        Column::new("service", "schema of the service").wide()
+        Column::new("service", "service schema").wide()
             .shows(|finding| finding.row.service.clone().into()),
         Column::new("saga", "name of the saga").wide().shows(|finding| finding.saga.clone().into()),
         Column::new("repair", "compensate, probe-and-complete or human").wide()
             .shows(|finding| finding.repair.clone().into()),
-        Column::new("reopened", "how often it was opened again").wide().right()
+        Column::new("reopened", "number of times it was reopened").wide().right()
             .shows(|finding| finding.reopened.into()),
-        Column::new("changed_at", "since when it is in its state").wide()
+        Column::new("changed_at", "when it entered its current state").wide()
             .shows(|finding| finding.changed_at.into()),
-        Column::new("checked_at", "when a check last looked for it").wide()
+        Column::new("checked_at", "when it was last checked").wide()
             .shows(|finding| finding.checked_at.into()),
         Column::new(
             "needs_approval",
-            "whether a second person has to agree before it is settled, for money is at risk",
+            "whether resolving it requires approval because money is at risk",
         )
         .wide().shows(|finding| finding.needs_approval.into()),
-        Column::new("evidence", "what a person gave as proof that it is settled").wide()
+        Column::new("evidence", "evidence provided when it was resolved").wide()
             .shows(|finding| finding.evidence.clone().into()),
-        Column::new("operation_id", "the operation by which a person settled it").wide()
+        Column::new("operation_id", "the operation that resolved it").wide()
             .shows(|finding| finding.operation_id.into()),
     ],
     id: "finding_id",

@@ -13,11 +13,11 @@ use crate::error::Result;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// List what the checks of invariants found, newest first
+    /// List findings from invariant checks, newest first
     List(list::List),
     /// Show findings in full, with their history
     Show(show::Show),
-    /// Mark findings as settled that somebody solved by other means
+    /// Mark findings as resolved after fixing them outside whizbang
     Resolve(resolve::Resolve),
 }
 

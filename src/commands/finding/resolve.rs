@@ -1,4 +1,4 @@
-//! `whizbang finding resolve`: settles findings that were dealt with outside this program.
+//! `whizbang finding resolve`: resolves findings that were dealt with outside whizbang.
 
 use clap::Args;
 
@@ -14,11 +14,11 @@ use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeFlags;
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("ids", |arg| arg.help("The findings, or the messages or sagas that they are about; `-` reads ids from standard input")))]
+#[command(mut_arg("ids", |arg| arg.help("IDs of findings, or of the related messages or sagas; `-` reads IDs from standard input")))]
 pub struct Resolve {
     #[command(flatten)]
     ids: IdArgs,
-    /// The proof that it is settled, such as `refund 4711 booked`
+    /// Evidence that the finding is resolved, such as `refund 4711 booked`
     #[arg(long, value_name = "TEXT")]
     evidence: String,
     #[command(flatten)]
@@ -30,11 +30,11 @@ impl Resolve {
         let evidence = self.evidence.trim().to_owned();
         if evidence.is_empty() {
             return Err(Error::usage("the evidence is empty")
-                .hint("say what proves that it is settled: `--evidence 'refund 4711 booked'`"));
+                .hint("describe how it was resolved: `--evidence 'refund 4711 booked'`"));
         }
         if contains_control(&evidence) {
-            return Err(Error::usage("the evidence has control characters")
-                .hint("write the evidence as one line of plain text"));
+            return Err(Error::usage("the evidence contains control characters")
+                .hint("use a single line of plain text"));
         }
         check_quotes(context, &self.ids.ids)?;
         let named = self.ids.read(context.console)?;

@@ -17,7 +17,7 @@ use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
-    /// Findings, or the sagas or messages that they are about
+    /// IDs of findings, or of the related sagas or messages
     #[arg(value_name = "ID", required = true)]
     ids: Vec<String>,
 }
@@ -58,7 +58,7 @@ impl Show {
             .collect();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         for word in &unknown {
-            context.console.warn(&format!("no finding is about '{}'", escape_terminal(word)));
+            context.console.warn(&format!("no findings for '{}'", escape_terminal(word)));
         }
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
@@ -76,15 +76,15 @@ fn next(finding: &Finding) -> Option<String> {
 }
 
 const HISTORY: &[Field<FindingChange>] = &[
-    Column::new("at", "when a check or a person changed it").shows(|change| change.at.into()),
+    Column::new("at", "when a check or an operator changed it").shows(|change| change.at.into()),
     Column::new("change", "opened, reopened, closed or resolved")
         .shows(|change| change.change.clone().into()),
-    Column::new("actor", "who settled it").shows(|change| change.actor.clone().into()),
-    Column::new("reason", "why").shows(|change| change.reason.clone().into()),
-    Column::new("operation_id", "the operation that settled it")
+    Column::new("actor", "who resolved it").shows(|change| change.actor.clone().into()),
+    Column::new("reason", "reason for the change").shows(|change| change.reason.clone().into()),
+    Column::new("operation_id", "the operation that resolved it")
         .spare()
         .shows(|change| change.operation_id.into()),
-    Column::new("details", "what the query said about it then")
+    Column::new("details", "details returned by the query at that time")
         .whole()
         .shows(|change| change.details.clone().into()),
 ];
@@ -94,37 +94,34 @@ pub static KIND: Kind<FindingWithHistory> = Kind {
     version: 1,
     doc: "One finding in full",
     columns: &[
-        Column::new("finding_id", "the finding").shows(|row| row.finding.finding_id.into()),
-        Column::new("service", "schema of the service").shows(|row| row.finding.service.clone().into()),
-        Column::new("invariant", "the invariant").shows(|row| row.finding.invariant.clone().into()),
+        Column::new("finding_id", "finding ID").shows(|row| row.finding.finding_id.into()),
+        Column::new("service", "service schema").shows(|row| row.finding.service.clone().into()),
+        Column::new("invariant", "invariant name").shows(|row| row.finding.invariant.clone().into()),
         Column::new("key", "what violated the invariant").shows(|row| row.finding.key.clone().into()),
         Column::new("saga", "name of the saga").shows(|row| row.finding.saga.clone().into()),
-        Column::new("saga_id", "the saga that it is about").shows(|row| row.finding.saga_id.clone().into()),
+        Column::new("saga_id", "the related saga").shows(|row| row.finding.saga_id.clone().into()),
         Column::new("state", "open, closed or resolved").shows(|row| row.finding.state.clone().into()),
-        Column::new("changed_at", "since when it is in its state").shows(|row| row.finding.changed_at.into()),
+        Column::new("changed_at", "when it entered its current state")
+            .shows(|row| row.finding.changed_at.into()),
         Column::new("severity", "warning or critical").shows(|row| row.finding.severity.clone().into()),
         Column::new("repair", "compensate, probe-and-complete or human")
             .shows(|row| row.finding.repair.clone().into()),
-        Column::new(
-            "needs_approval",
-            "whether a second person has to agree before it is settled, for money is at risk",
-        )
-        .shows(|row| row.finding.needs_approval.into()),
-        Column::new("first_seen_at", "when a check first saw it")
-            .shows(|row| row.finding.first_seen_at.into()),
-        Column::new("last_seen_at", "when a check last saw it").shows(|row| row.finding.last_seen_at.into()),
-        Column::new("checked_at", "when a check last looked for it")
-            .shows(|row| row.finding.checked_at.into()),
-        Column::new("occurrences", "how many checks saw it").shows(|row| row.finding.occurrences.into()),
-        Column::new("reopened", "how often it was opened again").shows(|row| row.finding.reopened.into()),
-        Column::new("evidence", "what a person gave as proof that it is settled")
+        Column::new("needs_approval", "whether resolving it requires approval because money is at risk")
+            .shows(|row| row.finding.needs_approval.into()),
+        Column::new("first_seen_at", "when it was first seen").shows(|row| row.finding.first_seen_at.into()),
+        Column::new("last_seen_at", "when it was last seen").shows(|row| row.finding.last_seen_at.into()),
+        Column::new("checked_at", "when it was last checked").shows(|row| row.finding.checked_at.into()),
+        Column::new("occurrences", "number of checks that found it")
+            .shows(|row| row.finding.occurrences.into()),
+        Column::new("reopened", "number of times it was reopened").shows(|row| row.finding.reopened.into()),
+        Column::new("evidence", "evidence provided when it was resolved")
             .shows(|row| row.finding.evidence.clone().into()),
-        Column::new("operation_id", "the operation by which a person settled it")
+        Column::new("operation_id", "the operation that resolved it")
             .shows(|row| row.finding.operation_id.into()),
-        Column::new("next", "what helps, where that is known").shows(|row| next(&row.finding).into()),
-        Column::new("details", "what the query last said about it")
+        Column::new("next", "suggested fix, if known").shows(|row| next(&row.finding).into()),
+        Column::new("details", "latest details returned by the query")
             .shows(|row| row.finding.details.clone().into()),
-        Column::nested("history", "what became of it, oldest first", &HISTORY)
+        Column::nested("history", "state changes, oldest first", &HISTORY)
             .shows(|row| Rows::of(HISTORY, &row.history).into()),
     ],
     id: "finding_id",

@@ -19,7 +19,7 @@ use crate::store::record::findings::{InvariantCheck, RecordedFinding, unsettled}
 use crate::store::service::invariants::{self, Answer};
 use crate::view::{Cell, Column, Kind, Shape, Summary};
 
-/// The time limit for a query, unless the invariant or the user sets one.
+/// The timeout for a query, unless the invariant or the user sets one.
 const LIMIT: Duration = Duration::from_secs(5);
 /// How many violations of each invariant are shown.
 const EXAMPLES: usize = 3;
@@ -29,12 +29,12 @@ pub struct Check {
     /// Check only these invariants
     #[arg(value_name = "NAME")]
     names: Vec<String>,
-    /// Check again and again with this pause, until you stop it
+    /// Repeat the check with this pause between runs, until stopped
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     every: Option<Duration>,
     #[command(flatten)]
     alone: AloneFlags,
-    /// Only show what is found, and record nothing
+    /// Show violations without recording findings
     #[arg(long)]
     no_record: bool,
 }
@@ -86,7 +86,7 @@ async fn services(context: &mut Context<'_>, record: bool) -> Result<Vec<String>
     });
     services.await.map_err(|error| match error.status() {
         ExitStatus::Schema if record => {
-            error.hint("or give `--no-record` to look without recording anything")
+            error.hint("or use `--no-record` to check without recording findings")
         }
         _ => error,
     })
@@ -214,7 +214,7 @@ impl CheckResult {
             }
             Err(error) if error.status() == ExitStatus::Forbidden => {
                 let why = error.with_causes();
-                context.console.warn(&format!("nothing is kept of what was found: {why}"));
+                context.console.warn(&format!("findings were not recorded: {why}"));
                 Ok(false)
             }
             Err(error) => Err(error),
@@ -240,7 +240,7 @@ impl CheckResult {
     /// The reason why the check failed, or a few violations, unsettled ones first.
     fn notes(&self) -> Vec<String> {
         if let Some(error) = &self.error {
-            return vec![format!("not known: {}", error.with_causes())];
+            return vec![format!("unknown: {}", error.with_causes())];
         }
         let known: BTreeMap<&str, &RecordedFinding> =
             self.recorded.iter().flatten().map(|one| (one.key.as_str(), one)).collect();
@@ -257,7 +257,7 @@ impl CheckResult {
                     note.push_str(&format!("; {}", built_in.remedy(&violation.key, &self.service)));
                 }
                 if settled(violation) {
-                    note.push_str(" (settled)");
+                    note.push_str(" (resolved)");
                 }
                 note
             })
@@ -267,7 +267,7 @@ impl CheckResult {
             notes.push(format!("and {more} more"));
         }
         if self.answer.as_ref().is_some_and(|answer| !answer.complete) {
-            notes.push("there are more, which were not read".to_owned());
+            notes.push("more violations exist but were not read".to_owned());
         }
         notes
     }
@@ -325,7 +325,7 @@ fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> R
     context.emit(&KIND, results, &summary)?;
     context
         .console
-        .note(&format!("{holds} invariants hold, {violated} are violated, {unknown} could not be checked"));
+        .note(&format!("invariants: {holds} passed, {violated} violated, {unknown} could not be checked"));
     if open > 0 && record {
         context.next_step("to see all open findings", &command!("finding list --state open"));
     }
@@ -339,40 +339,40 @@ fn report(context: &mut Context<'_>, results: &[CheckResult], record: bool) -> R
 pub static KIND: Kind<CheckResult> = Kind {
     name: "invariant-checks",
     version: 1,
-    doc: "One invariant with the result of the check",
+    doc: "The result of checking one invariant",
     columns: &[
         Column::service().shows(|check| check.service.clone().into()),
-        Column::new("invariant", "its name").shows(|check| check.invariant.name.clone().into()),
+        Column::new("invariant", "invariant name").shows(|check| check.invariant.name.clone().into()),
         Column::new(
             "verdict",
-            "holds, violated, unknown (its query did not finish) or not-applicable (this schema does not have what it is about)",
+            "holds, violated, unknown (the query did not finish) or not-applicable (this schema lacks the feature being checked)",
         ).shows(|check| check.verdict.name().into()),
         Column::new("severity", "warning or critical").shows(|check| check.invariant.severity.name().into()),
-        Column::new("violations", "how many things violate it; null: not known").right()
+        Column::new("violations", "number of violations; null if unknown").right()
             .shows(|check| check.violation_count()),
-        Column::new("opened", "new findings; null: nothing was recorded").right().spare()
+        Column::new("opened", "number of new findings; null if nothing was recorded").right().spare()
             .shows(|check| check.count_changes("opened")),
-        Column::new("reopened", "closed or settled findings that came back or changed").right().spare()
+        Column::new("reopened", "number of closed or resolved findings that recurred or changed").right().spare()
             .shows(|check| check.count_changes("reopened")),
-        Column::new("closed", "findings that are gone").right().spare()
+        Column::new("closed", "number of findings that no longer occur").right().spare()
             .shows(|check| check.count_changes("closed")),
-        Column::new("resolved", "violations that a person settled and that have not changed since")
+        Column::new("resolved", "number of violations resolved by an operator and unchanged since")
             .right()
             .wide().shows(|check| check.count(|one| one.state == "resolved")),
         Column::new("repair", "compensate, probe-and-complete or human").wide()
             .shows(|check| check.invariant.repair.name().into()),
-        Column::new("saga", "the saga that it is about").wide()
+        Column::new("saga", "the related saga").wide()
             .shows(|check| check.invariant.saga.clone().into()),
-        Column::new("complete", "whether all violations were read; only then findings are closed").wide()
+        Column::new("complete", "whether all violations were read; findings are only closed after a complete check").wide()
             .shows(|check| check.answer.as_ref().map(|answer| answer.complete).into()),
-        Column::new("elapsed", "how long its query took").wide().shows(|check| check.elapsed.into()),
+        Column::new("elapsed", "query duration").wide().shows(|check| check.elapsed.into()),
         Column::new("checked_at", "when it was checked, by the server's clock").wide()
             .shows(|check| check.checked_at().into()),
         Column::new("error", "why the check has no result").wide()
             .shows(|check| check.error.as_ref().map(Error::with_causes).into()),
-        Column::new("keys", "everything that violates it").wide()
+        Column::new("keys", "keys of all violations").wide()
             .shows(|check| Cell::List(check.violations().iter().map(|one| one.key.clone()).collect())),
-        Column::new("notes", "the first violations and what helps, or why the check has no result")
+        Column::new("notes", "the first few violations with suggested fixes, or why the check has no result")
             .shows(|check| check.notes().into()),
     ],
     id: "invariant",
@@ -382,7 +382,7 @@ pub static KIND: Kind<CheckResult> = Kind {
         ("violated", "invariants that are violated"),
         ("unknown", "invariants that could not be checked"),
         ("not_applicable", "invariants that do not apply to this schema"),
-        ("open", "violations that no person has settled"),
+        ("open", "violations that have not been resolved"),
         ("recorded", "whether findings were recorded"),
     ],
 };

@@ -78,25 +78,25 @@ pub static KIND: Kind<InvariantRow> = Kind {
         Column::new("severity", "warning or critical").shows(|row| row.invariant.severity.name().into()),
         Column::new("repair", "compensate, probe-and-complete or human").whole().spare_last()
             .shows(|row| row.invariant.repair.name().into()),
-        Column::new("saga", "the saga that it is about").spare_last()
+        Column::new("saga", "the related saga").spare_last()
             .shows(|row| row.invariant.saga.clone().into()),
         Column::new(
             "verdict",
-            "the result of the last recorded check: holds, violated or unknown; or never-checked, or not-applicable because this schema does not have what it is about",
+            "result of the last recorded check: holds, violated or unknown; otherwise never-checked, or not-applicable if this schema lacks the feature being checked",
         ).shows(|row| row.verdict().into()),
-        Column::new("open", "how many findings are open").right()
+        Column::new("open", "number of open findings").right()
             .shows(|row| row.last.as_ref().map(|last| last.open).into()),
         Column::new("checked_at", "when it was last checked")
             .shows(|row| row.last.as_ref().map(|last| last.checked_at).into()),
-        Column::new("held_at", "when a check last found that it holds").wide()
+        Column::new("held_at", "when it last passed a check").wide()
             .shows(|row| row.last.as_ref().and_then(|last| last.held_at).into()),
-        Column::new("violations", "how many things violated it then").wide().right()
+        Column::new("violations", "number of violations in the last check").wide().right()
             .shows(|row| row.last.as_ref().map(|last| last.violations).into()),
         Column::new("error", "why the check had no result").wide()
             .shows(|row| row.last.as_ref().and_then(|last| last.error.clone()).into()),
-        Column::new("timeout", "how long its query may take, if it has its own limit").wide()
+        Column::new("timeout", "query timeout, if the invariant sets its own").wide()
             .shows(|row| row.invariant.timeout.into()),
-        Column::new("rule", "the rule in words, or the query from the configuration").wide()
+        Column::new("rule", "description of the rule, or the configured query").wide()
             .shows(|row| row.rule().into()),
     ],
     id: "invariant",

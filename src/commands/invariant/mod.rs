@@ -14,7 +14,7 @@ use crate::error::{ExitStatus, Result};
 pub enum Command {
     /// List the invariants with the result of their last check
     List(list::List),
-    /// Check the invariants now and record what is found
+    /// Check the invariants now and record the findings
     Check(check::Check),
 }
 

@@ -59,13 +59,13 @@ impl ByError {
         if groups.len() < all {
             fleet
                 .console
-                .note(&format!("{} more groups are not shown; --limit shows more", all - groups.len()));
+                .note(&format!("more groups not shown: {}; raise --limit to see them", all - groups.len()));
         }
         if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
             let typed = self.filter.typed(Some("--signature"));
             let steps = [
                 ("list the first group", command!("dlq list{typed} --signature {signature}")),
-                ("see what a replay would do", command!("replay{typed} --signature {signature} --dry-run")),
+                ("preview a replay", command!("replay{typed} --signature {signature} --dry-run")),
             ];
             next_steps::print(fleet.console, &steps);
         }
@@ -109,48 +109,54 @@ impl Share {
 }
 
 const SHARES: &[Field<Share>] = &[
-    Column::new("profile", "the profile of the database").shows(|share| share.profile.as_str().into()),
-    Column::new("service", "schema of the service").shows(|share| share.service.as_str().into()),
-    Column::new("count", "its dead letters with this error").shows(|share| share.count().into()),
-    Column::new("sample_id", "the last of them")
+    Column::new("profile", "database profile").shows(|share| share.profile.as_str().into()),
+    Column::new("service", "service schema").shows(|share| share.service.as_str().into()),
+    Column::new("count", "number of dead letters with this error in the service")
+        .shows(|share| share.count().into()),
+    Column::new("sample_id", "ID of the newest dead letter")
         .shows(|share| share.line.letters.as_ref().map(|group| group.sample_id).into()),
 ];
 
 pub static KIND: Kind<FleetGroup> = Kind {
     name: "fleet-groups",
     version: 1,
-    doc: "The dead letters of one error in all services of a fleet",
+    doc: "Dead letters that share one error, across all services in a fleet",
     columns: &[
-        Column::new("signature", "signature of the error, for `--signature`; null where it says nothing")
-            .shows(|group| group.largest().signature.map(|signature| signature.to_string()).into()),
-        Column::new("count", "dead letters that pass the filter").right().shows(|group| group.count().into()),
-        Column::new("needs_you", "how many of them wait for a person")
+        Column::new(
+            "signature",
+            "error signature, for use with `--signature`; null if there is no usable error text",
+        )
+        .shows(|group| group.largest().signature.map(|signature| signature.to_string()).into()),
+        Column::new("count", "number of dead letters that match the filter")
+            .right()
+            .shows(|group| group.count().into()),
+        Column::new("needs_you", "number of dead letters that need a decision")
             .right()
             .shows(|group| group.letters().map(|letters| letters.needs_you).sum::<i64>().into()),
-        Column::new("work_rows", "with --work: failed work rows with this error")
+        Column::new("work_rows", "number of failed work rows with this error (requires --work)")
             .right()
             .shows(|group| group.shares.iter().map(|share| share.line.work_rows).sum::<Option<i64>>().into()),
-        Column::new("first_seen", "when the first of them died")
+        Column::new("first_seen", "when the first one was dead-lettered")
             .spare()
             .shows(|group| group.letters().map(|letters| letters.oldest).min().into()),
-        Column::new("last_seen", "when the last of them died")
+        Column::new("last_seen", "when the last one was dead-lettered")
             .shows(|group| group.letters().map(|letters| letters.newest).max().into()),
-        Column::new("where", "the services with their counts")
+        Column::new("where", "affected services with their counts")
             .drawn()
             .whole()
             .shows(|group| group.spread().into()),
-        Column::new("error", "the error's type and message, ids and numbers taken out")
+        Column::new("error", "error type and message, with IDs and numbers removed")
             .whole()
             .shows(|group| error_text(group.largest()).into()),
-        Column::nested("services", "the services that have it, the largest count first", &SHARES)
+        Column::nested("services", "affected services, highest count first", &SHARES)
             .wide()
             .shows(|group| Rows::of(SHARES, &group.shares).into()),
     ],
     id: "signature",
     shape: Shape::List,
     summary: &[
-        ("groups", "how many groups there are, shown or not"),
-        ("total", "how many dead letters are in all of them"),
+        ("groups", "total number of groups, including those not shown"),
+        ("total", "total number of dead letters in all groups"),
         fleet::SUMMARY,
     ],
 };

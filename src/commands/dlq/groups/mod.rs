@@ -1,4 +1,4 @@
-//! `whizbang dlq groups`: dead letters that died of the same error.
+//! `whizbang dlq groups`: dead letters that failed with the same error.
 
 pub mod fleet;
 
@@ -13,7 +13,7 @@ use crate::context::Context;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::printed::command;
 use crate::domain::signature::{ErrorSignature, normalized, signature};
-use crate::domain::tools::text::truncate_width;
+use crate::domain::tools::text::{counted, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
 use crate::store::ReadTx;
@@ -23,7 +23,7 @@ use crate::view::{Column, InService, Kind, Lookup, Shape, Summary, short_error};
 
 #[derive(Args, Clone, Debug)]
 pub struct ByError {
-    /// Also count the failed work rows with the same error
+    /// Also count failed work rows with the same error
     #[arg(long)]
     work: bool,
     #[command(flatten)]
@@ -72,12 +72,15 @@ impl ByError {
         if shown < groups {
             context
                 .console
-                .note(&format!("{} more groups are not shown; --limit shows more", groups - shown));
+                .note(&format!("more groups not shown: {}; raise --limit to see them", groups - shown));
         }
         if needs_you > 0 && shown == groups {
             context.console.note(&match needs_you == total && context.store.left_out().is_empty() {
-                true => format!("all {total} wait for a decision"),
-                false => format!("of these {total} dead letters {needs_you} wait for a decision (NEEDS_YOU)"),
+                true => format!("{} a decision", counted(total, "dead letter needs", "dead letters need")),
+                false => format!(
+                    "{} a decision, out of {total} (NEEDS_YOU)",
+                    counted(needs_you, "dead letter needs", "dead letters need")
+                ),
             });
         }
         filter.messages.local_times().iter().for_each(|note| context.console.note(note));
@@ -87,17 +90,14 @@ impl ByError {
                     "list the first group",
                     command!("dlq list{typed} --signature {signature}").of(home.as_str()),
                 ),
-                ("see its newest in full", command!("dlq show {sample}").of(home.as_str())),
+                ("show its newest dead letter", command!("dlq show {sample}").of(home.as_str())),
+                ("replay transient failures", command!("replay --verdict retry{without_verdict} --follow")),
                 (
-                    "put back what another try can help",
-                    command!("replay --verdict retry{without_verdict} --follow"),
-                ),
-                (
-                    "replay it once its cause is gone",
+                    "replay it after fixing the cause",
                     command!("replay{typed} --signature {signature}").of(home.as_str()),
                 ),
                 (
-                    "who is affected by it",
+                    "see affected tenants",
                     command!("dlq histogram --by tenant{typed} --signature {signature}").of(home.as_str()),
                 ),
             ];
@@ -116,7 +116,9 @@ async fn fetch(
     verdicts: bool,
 ) -> Result<BTreeMap<String, (Groups, Option<FailedByError>)>> {
     if with_work && !(filter.statuses.is_empty() && filter.generations.is_empty()) {
-        return Err(Error::usage("--work goes with neither --status nor --generation: a work row has none"));
+        return Err(Error::usage(
+            "--work can't be combined with --status or --generation because work rows have neither",
+        ));
     }
     // Era B: every service of the database reads the same table, and each has work rows of its own.
     let mut homes: BTreeMap<String, (Groups, Option<FailedByError>)> = BTreeMap::new();
@@ -224,51 +226,51 @@ fn verdicts(group: &Group) -> String {
 pub static KIND: Kind<InService<ErrorLine>> = Kind {
     name: "dead-letter-groups",
     version: 1,
-    doc: "The dead letters of one error",
+    doc: "Dead letters that share one error",
     columns: &[
         InService::SERVICE,
-        Column::new("signature", "signature of the error, for `--signature`; null where it says nothing")
+        Column::new("signature", "error signature, for use with `--signature`; null if there is no usable error text")
             .shows(|line| line.signature.map(|signature| signature.to_string()).into()),
-        Column::new("count", "dead letters that pass the filter").right()
+        Column::new("count", "number of dead letters that match the filter").right()
             .shows(|line| line.letters.as_ref().map_or(0, |group| group.count).into()),
-        Column::new("work_rows", "with --work: failed work rows with this error").right()
+        Column::new("work_rows", "number of failed work rows with this error (requires --work)").right()
             .shows(|line| line.work_rows.into()),
-        Column::new("streams", "of how many streams the dead letters are").right().spare()
+        Column::new("streams", "number of streams affected").right().spare()
             .shows(|line| line.letters.as_ref().map_or(0, |group| group.streams).into()),
-        Column::new("first_seen", "when the first of them died").spare()
+        Column::new("first_seen", "when the first one was dead-lettered").spare()
             .shows(|line| line.letters.as_ref().map(|group| group.oldest).into()),
-        Column::new("last_seen", "when the last of them died")
+        Column::new("last_seen", "when the last one was dead-lettered")
             .shows(|line| line.letters.as_ref().map(|group| group.newest).into()),
         Column::new(
             "new",
-            "whether the error is new: no generation came up later than the one it first came up under",
+            "whether the error first appeared in the latest generation",
         )
         .spare()
         .shows(|line| line.letters.as_ref().filter(|group| group.new_in.is_some()).map(|group| group.is_new).into()),
         Column::new(
             "new_in",
-            "build of the service under which the error first came up, in all dead letters that are still there, whatever the filter",
+            "service build in which the error first appeared, across all remaining dead letters regardless of the filter",
         )
         .wide()
         .shows(|line| line.letters.as_ref().and_then(|group| group.new_in.clone()).into()),
-        Column::new("error", "the error's type and message, ids and numbers taken out").whole()
+        Column::new("error", "error type and message, with IDs and numbers removed").whole()
             .shows(|line| error_text(line).into()),
-        Column::new("sample_id", "the last of the dead letters").wide()
+        Column::new("sample_id", "ID of the newest dead letter").wide()
             .shows(|line| line.letters.as_ref().map(|group| group.sample_id).into()),
-        Column::new("sample_error", "the first line of its error").wide()
+        Column::new("sample_error", "first line of that dead letter's error").wide()
             .shows(|line| line.letters.as_ref().and_then(|group| group.error.as_deref()?.lines().next()).into()),
-        Column::new("fingerprints", "the service's own fingerprints of the errors, ten at the most").wide()
+        Column::new("fingerprints", "up to ten error fingerprints computed by the service").wide()
             .shows(|line| line.letters.as_ref().map(|group| group.fingerprints.clone()).into()),
         Column::new(
             "verdict",
-            "what is to be done about them, as `classify` explains it; where it is not the same for all, each verdict with how many have it: `quarantine 12, retry 2`",
+            "recommended action, as explained by `classify`; mixed verdicts are listed with counts, such as `quarantine 12, retry 2`",
         )
         .wide()
         .needs(Lookup::Verdict)
         .shows(|line| line.letters.as_ref().map(verdicts).filter(|text| !text.is_empty()).into()),
         Column::new(
             "needs_you",
-            "how many of the dead letters wait for a person, for nobody has decided and the service does not put them back by itself",
+            "number of dead letters that need a decision because no operator has made one and the service won't recover them automatically",
         )
         .right()
         .shows(|line| line.letters.as_ref().map(|group| group.needs_you).into()),
@@ -276,7 +278,7 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
     id: "signature",
     shape: Shape::List,
     summary: &[
-        ("groups", "how many groups there are, shown or not"),
-        ("total", "how many dead letters are in all of them"),
+        ("groups", "total number of groups, including those not shown"),
+        ("total", "total number of dead letters in all groups"),
     ],
 };
