@@ -31,7 +31,8 @@ pub(super) fn agree(
     } else if let Some(Sourced { value: profile, origin }) = &context.settings.overridden_production_profile {
         let target = &context.settings.target;
         context.console.warn(&format!(
-            "{origin} sets the default profile {profile} aside, its environment production and its schema with it; this goes to {target}"
+            "{origin} overrides the default profile {profile}, including its production environment \
+             and schema; using {target}"
         ));
     }
     match approval::needed(yes, context.console.interactive(), ready) {
@@ -42,10 +43,7 @@ pub(super) fn agree(
             let question = format!("{} {ready} of {matched}?", action.name());
             let yes = if context.settings.is_production() {
                 let database = context.settings.target.database.value.clone();
-                ui::type_to_confirm(
-                    &format!("{question} Type the name of the database ({database})"),
-                    &database,
-                )?
+                ui::type_to_confirm(&format!("{question} Type the database name ({database})"), &database)?
             } else {
                 ui::confirm(&question)?
             };
@@ -57,5 +55,5 @@ pub(super) fn agree(
 /// The error for an unattended run without `--yes`.
 pub(super) fn missing(action: Action) -> Error {
     Error::new(ExitStatus::Declined, format!("{} needs approval", action.name()))
-        .hint("look first with `--dry-run`, then approve with `--yes`")
+        .hint("preview the change with `--dry-run`, then confirm it with `--yes`")
 }

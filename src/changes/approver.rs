@@ -8,42 +8,38 @@ use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus};
 use crate::store::record::bulk::Operation;
 
-pub(super) const NEEDED: &str = "the approval of a second person";
+pub(super) const NEEDED: &str = "approval from another database role";
 const EMERGENCY: &str =
-    "only in an emergency: `--break-glass` skips the approval, which is recorded permanently";
+    "in an emergency, `--break-glass` skips the approval; this is recorded permanently in the audit log";
 
 /// The error for an operation that waits for approval, with the next steps.
 pub(super) fn missing(operation: Uuid, action: &str) -> Error {
-    Error::new(
-        ExitStatus::Declined,
-        format!("{action} needs the approval of a second person, and waits for it; nothing was changed"),
-    )
-    .hint(format!(
-        "have it approved by somebody with another database role: {}",
-        command!("operation approve {operation}")
-    ))
-    .hint(format!("do it then, within a day: {}", command!("operation apply {operation}")))
-    .hint(EMERGENCY)
+    Error::new(ExitStatus::Declined, format!("{action} is waiting for approval; nothing was changed"))
+        .hint(format!(
+            "ask someone with a different database role to approve it: {}",
+            command!("operation approve {operation}")
+        ))
+        .hint(format!("then apply it within a day: {}", command!("operation apply {operation}")))
+        .hint(EMERGENCY)
 }
 
 /// The outcome of an item whose plan waits for approval.
 pub(super) fn waiting(id: &Uuid) -> Outcome {
-    let outcome =
-        Outcome::new(id.to_string(), ItemResult::Pending, "waits for the approval of a second person");
+    let outcome = Outcome::new(id.to_string(), ItemResult::Pending, "waiting for approval");
     Outcome { code: Some("awaiting-approval".to_owned()), ..outcome }
 }
 
 /// Describes the approval status of an operation, or returns `None` if it needs no approval.
 pub fn approval_status(operation: &Operation, now: Instant) -> Option<String> {
     if let Some(broken) = operation.glass_broken_at {
-        return Some(format!("it went on without the approval of a second person {}", broken.ago(now)));
+        return Some(format!("the approval was skipped {}", broken.ago(now)));
     }
     let (Some(decision), Some(at)) = (&operation.decision, operation.decided_at) else {
-        return operation.awaits.then(|| "it waits for the approval of a second person".to_owned());
+        return operation.awaits.then(|| "waiting for approval".to_owned());
     };
     let by = operation.decided_by.as_deref().unwrap_or("somebody");
     let why = operation.decided_why.as_deref().unwrap_or_default();
-    let over = if operation.awaits { "; that holds no more" } else { "" };
+    let over = if operation.awaits { "; this decision is no longer valid" } else { "" };
     Some(format!("{decision} {} by {by}: {why}{over}", at.ago(now)))
 }
 
@@ -52,11 +48,11 @@ pub(super) fn cannot_wait(action: &str) -> Error {
     Error::new(
         ExitStatus::Declined,
         format!(
-            "{action} needs the approval of a second person, and cannot wait for it: what it would do is not kept; nothing was changed"
+            "{action} needs approval, but can't be saved as a plan for an approver to review; nothing was changed"
         ),
     )
     .hint(format!(
-        "see with {} what asks for it; the owner of schema whizbang_operator may change that",
+        "run {} to see which rule requires approval; the owner of the `whizbang_operator` schema can change it",
         command!("policy show")
     ))
     .hint(EMERGENCY)

@@ -246,7 +246,7 @@ impl Assessment {
         }
         for objection in item.decisive(overrides) {
             let flag = match objection.flag {
-                Some(_) if asked && objection.ask => " (a yes allows it)".to_owned(),
+                Some(_) if asked && objection.ask => " (allowed if you confirm)".to_owned(),
                 Some(flag) => format!(" ({flag} overrides)"),
                 None => String::new(),
             };
@@ -277,12 +277,12 @@ impl Assessment {
         let left = self.judged - self.ready() - allowed;
         let allowed = match allowed {
             0 => String::new(),
-            count => format!("; {count} more only if you say yes: {why}"),
+            count => format!("; {count} more if you confirm: {why}"),
         };
         let left = match left {
             0 => String::new(),
-            1 => "; 1 stays as it is".to_owned(),
-            left => format!("; {left} stay as they are"),
+            1 => "; 1 will be skipped".to_owned(),
+            left => format!("; {left} will be skipped"),
         };
         format!("{} matched, {anyway} can be {past}{allowed}{left}", self.members)
     }
@@ -333,7 +333,7 @@ impl Assessment {
         };
         let more = errors.len().saturating_sub(ERRORS);
         errors.truncate(ERRORS);
-        errors.extend((more > 0).then(|| format!("error: {more} more kinds")));
+        errors.extend((more > 0).then(|| format!("error: {more} more")));
         lines.into_iter().map(line).chain(errors).collect()
     }
 
@@ -381,7 +381,7 @@ impl Assessment {
         let warning = |what: String, count| Group::new("warning", what, count);
         let overridden = self.overridden.iter();
         let overridden =
-            overridden.map(|((code, flag), count)| warning(format!("{code}, and {flag} was given"), *count));
+            overridden.map(|((code, flag), count)| warning(format!("{code}, overridden by {flag}"), *count));
         let warnings = self.warnings.counted().map(|(count, what)| warning(what.to_owned(), count));
         let exact = self.common_warnings.iter().map(|(what, count)| warning(what.clone(), *count));
         let judged: Vec<Group> = warnings.map(|line| Group { at_least, ..line }).collect();

@@ -61,13 +61,13 @@ pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: 
         return;
     }
     let (label, look) = match action {
-        action if lets_run(action) => ("follow:   ", command!("operation watch {operation}")),
-        Action::Promote if tally.done <= FEW => ("to report:", command!("message report {operation}")),
-        Action::Hold => ("see them: ", command!("dlq list --status held")),
+        action if lets_run(action) => ("follow:", command!("operation watch {operation}")),
+        Action::Promote if tally.done <= FEW => ("report:", command!("message report {operation}")),
+        Action::Hold => ("list:  ", command!("dlq list --status held")),
         Action::Unhold | Action::RetryByService | Action::Sweep | Action::ReleaseCohort => {
-            ("follow:   ", command!("dlq due"))
+            ("follow:", command!("dlq due"))
         }
-        _ => ("see it:   ", command!("audit show {operation}")),
+        _ => ("audit: ", command!("audit show {operation}")),
     };
     console.note(&format!("{label} {}", look.line()));
     let back = match action {
@@ -76,6 +76,6 @@ pub fn follow_up(console: &mut Console, action: Action, operation: Uuid, tally: 
         _ => return,
     };
     if tally.pending == 0 {
-        console.note(&format!("take back: {}", back.line()));
+        console.note(&format!("undo:   {}", back.line()));
     }
 }

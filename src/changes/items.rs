@@ -32,14 +32,15 @@ pub(super) async fn change<V: Verb>(
         // that row.
         if before.is_some() && item.target != before {
             item.target = before;
-            item.objections.insert(0, Objection::new("gone", "another session took the row away meanwhile"));
+            item.objections
+                .insert(0, Objection::new("gone", "another session removed the row in the meantime"));
         }
     }
     object_to_left_out(&mut planned, overrides, left_out);
     // Only ready items need their locks, so an item that is refused anyway gets no objection for a lock.
     for item in &mut planned {
         if item.ready(overrides) && !verb.rows(item).iter().all(|row| locks.rows.contains(row)) {
-            item.objections.push(locked::objection("another session holds a lock on the row"));
+            item.objections.push(locked::objection("the row is locked by another session"));
         }
     }
     let mut deferred = locked::hold_back_followers(&mut planned);
@@ -112,7 +113,7 @@ fn object_to_left_out<F>(planned: &mut [Planned<F>], overrides: &[&'static str],
             shown.named == named && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
         };
         if let Some(shown) = left_out.iter().find(is_item) {
-            let why = format!("your yes did not include it; before the question: {}", shown.message);
+            let why = format!("it was not part of what you confirmed; the preview said: {}", shown.message);
             item.objections.push(Objection::new("not-agreed", why));
         }
     }
@@ -124,7 +125,7 @@ pub(super) fn object_to_count<F>(planned: &mut [Planned<F>], expected: Option<u6
     if let Some(expected) = expected.filter(|&expected| expected != matched) {
         let mismatch = Objection::new(
             "expectation",
-            format!("{matched} of the ids name a row, not the {expected} of --expect"),
+            format!("{matched} of the ids matched, but --expect is {expected}"),
         );
         planned.iter_mut().for_each(|item| item.objections.insert(0, mismatch.clone()));
     }

@@ -56,7 +56,7 @@ pub(super) fn hold_back_followers<F>(planned: &mut [Planned<F>]) -> BTreeSet<usi
             continue;
         }
         if !held {
-            item.objections.push(objection("another session holds a lock on a row before it in its stream"));
+            item.objections.push(objection("an earlier row in its stream is locked by another session"));
         }
         held_back.insert(place);
         streams.extend(stream);

@@ -67,8 +67,11 @@ impl OneStep {
     ) -> Result<Self> {
         let why = reason(context, flags)?;
         let action = operation.action().ok_or_else(|| {
-            Error::schema(format!("this version doesn't know the action '{}'", operation.action))
-                .hint("use the version that planned the operation")
+            Error::schema(format!(
+                "this version of whizbang doesn't support the action '{}'",
+                operation.action
+            ))
+            .hint("use the version that planned the operation")
         })?;
         context.store.aim_at(&operation.service)?;
         let parameters = operation.parameters.clone();

@@ -36,7 +36,7 @@ pub fn moved<F>(item: &Planned<F>) -> Outcome {
     Outcome {
         result: ItemResult::Skipped,
         code: Some("moved".to_owned()),
-        ..done(item, "the row changed meanwhile; nothing was done to it", Value::Null)
+        ..done(item, "the row changed in the meantime, so it was skipped", Value::Null)
     }
 }
 
@@ -70,7 +70,7 @@ pub(super) fn refused_by_server<F>(item: &Planned<F>, why: &Error) -> Outcome {
 pub(super) fn malformed(word: &str) -> Outcome {
     Outcome {
         code: Some("malformed-id".to_owned()),
-        ..Outcome::new(word, ItemResult::Failed, "this is not an id")
+        ..Outcome::new(word, ItemResult::Failed, "not a valid id")
     }
 }
 

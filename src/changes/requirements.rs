@@ -35,19 +35,23 @@ pub(super) fn check_count(
     count_is_optional: bool,
 ) -> Result<()> {
     let conflict = |message: String| {
-        Err(Error::new(ExitStatus::Conflict, message).hint("look at the selection with `--dry-run`"))
+        Err(Error::new(ExitStatus::Conflict, message).hint("preview the selection with `--dry-run`"))
     };
     match (expected, max_items) {
         (Some(expected), _) if expected != count => {
-            conflict(format!("{count} items match, not the {expected} of --expect; nothing was changed"))
+            conflict(format!("{count} matched, but --expect is {expected}; nothing was changed"))
         }
         (_, Some(most)) if count > most => {
-            conflict(format!("{count} items match, more than the {most} of --max-items; nothing was changed"))
+            conflict(format!("{count} matched, but --max-items is {most}; nothing was changed"))
         }
         (None, None) if count > MAX_UNATTENDED_ITEMS && !count_is_optional => Err(Error::usage(format!(
-            "{count} items match; where nobody watches, a change of more than {MAX_UNATTENDED_ITEMS} has to say how many it expects"
+            "{count} items match; unattended changes to more than {MAX_UNATTENDED_ITEMS} items need \
+             an expected count"
         ))
-        .hint(format!("give `--expect N` or `--max-items N`, or plan it with `--plan-only` and run {}", command!("operation apply OPERATION_ID")))),
+        .hint(format!(
+            "use `--expect N` or `--max-items N`, or save a plan with `--plan-only` and run {}",
+            command!("operation apply OPERATION_ID")
+        ))),
         _ => Ok(()),
     }
 }
@@ -97,11 +101,11 @@ impl Requirements {
             self.print_override_flags(console);
         }
         if self.ready == 0 && self.more.is_empty() {
-            console.note(&format!("{DRY}; the real run would change nothing either"));
+            console.note(&format!("{DRY}; the real run would also change nothing"));
             return;
         }
         let one_of_them =
-            (self.ready == 0 && alone.is_none()).then(|| "one of these sets of flags".to_owned());
+            (self.ready == 0 && alone.is_none()).then(|| "one of the flag combinations above".to_owned());
         let flags = Vec::from_iter(approval.iter().cloned().chain(alone)).join(" ");
         let needs = [flags.as_str()].into_iter().chain(one_of_them.as_deref()).chain(also.iter().copied());
         let needs: Vec<&str> = needs.filter(|need| !need.is_empty()).collect();
@@ -115,13 +119,13 @@ impl Requirements {
     pub fn print_override_flags(&self, console: &mut Console) {
         let more = if self.ready > 0 { " more" } else { "" };
         for (flags, count) in &self.more {
-            console.note(&format!("{count}{more} would be done with {flags}"));
+            console.note(&format!("{count}{more} would be changed with {flags}"));
         }
         if self.more.len() > 1 {
             let flags: BTreeSet<&str> = self.more.keys().flat_map(|flags| flags.split(' ')).collect();
             let flags = Vec::from_iter(flags).join(" ");
             let count: u64 = self.more.values().sum();
-            console.note(&format!("all of these {count} would be done with {flags}"));
+            console.note(&format!("all {count} would be changed with {flags}"));
         }
     }
 }

@@ -106,12 +106,13 @@ pub fn check_quotes(context: &Context<'_>, ids: &[String]) -> Result<()> {
 // Ids or a filter, with the flags for many items.
 #[derive(Args, Clone, Debug)]
 pub struct Selection<F: Filter> {
-    /// Messages, by their ids; `-` reads ids from standard input, one a line. Without ids: every message that matches the filter
+    /// Message ids, or `-` to read them from standard input, one per line. Without ids, selects every
+    /// message that matches the filter
     #[arg(value_name = "ID")]
     pub ids: Vec<String>,
     #[command(flatten)]
     filter: F,
-    /// Every message, without a filter
+    /// Select every message, without a filter
     #[arg(long, help_heading = "Filter")]
     all: bool,
     #[command(flatten)]
@@ -145,9 +146,10 @@ impl<F: Filter> Selection<F> {
         // `--table` alone is not a filter, because it also goes with ids, and a script may have lost those. Nor is
         // `--type '*'`, which may come from an empty variable in a script.
         if ids.is_empty() && !filter.narrows() && !all {
-            let what = if filtered { "the filter leaves nothing out" } else { "nothing is selected" };
+            let what = if filtered { "the filter matches everything" } else { "nothing is selected" };
             return Err(Error::usage(what).hint(
-                "give ids, or a filter such as `--type 'Orders.*'`; `--all` takes all there are, of `--table` if that is given",
+                "specify ids or a filter such as `--type 'Orders.*'`; `--all` selects everything \
+                 (within `--table`, if set)",
             ));
         }
         if ids.is_empty() {
@@ -156,13 +158,15 @@ impl<F: Filter> Selection<F> {
             return changes::run(context, verb, &Chosen::new(members, selection), change, &bulk).await;
         }
         if filtered || all {
-            return Err(Error::usage("ids and a filter exclude each other").hint(format!(
-                "pipe the ids of a list that is filtered: {}",
+            return Err(Error::usage("ids can't be combined with a filter").hint(format!(
+                "pipe in the ids from a filtered list: {}",
                 command!("dlq list --type 'Orders.*' -o ids")
             )));
         }
         if filter.tables().len() > 1 {
-            return Err(Error::usage("with ids `--table` names one table, in which the message is or was"));
+            return Err(Error::usage(
+                "with ids, `--table` takes a single table: the one the message is or was in",
+            ));
         }
         let named = IdArgs { ids }.read(context.console)?;
         changes::run(context, verb, &Chosen::named(named), change, &bulk).await
@@ -190,11 +194,13 @@ impl Selection<WorkFlags> {
         let Self { ids, filter, all, bulk } = self;
         check_quotes(context, &ids)?;
         if ids.is_empty() || all || !filter.given().is_empty() {
-            return Err(Error::usage("`--with-followers` takes the ids of the heads, and no filter"));
+            return Err(Error::usage(
+                "`--with-followers` needs the ids of the head messages and can't be used with a filter",
+            ));
         }
         let named = IdArgs { ids }.read(context.console)?;
         if let Some(word) = named.malformed.first() {
-            return Err(Error::usage(format!("'{word}' is not an id")));
+            return Err(Error::usage(format!("'{word}' is not a valid id")));
         }
         let selection = json!({"ids": named.ids.len(), "with_followers": true});
         let tails = Chosen::new(Members::Tails(named.ids, table), selection);

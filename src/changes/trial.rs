@@ -64,14 +64,14 @@ impl Trial {
     pub fn print_why_plan_only(&self, console: &mut Console) {
         if let Some(why) = self.not_tried {
             let why = match why {
-                NotTried::RowsLocked => "others hold some of the rows",
-                NotTried::TooMany => "trying so many rows would lock them for the workers",
+                NotTried::RowsLocked => "some rows are locked by other sessions",
+                NotTried::TooMany => "a trial run on this many rows would lock out the workers",
             };
-            console.note(&format!("this dry run is the plan alone: {why}"));
+            console.note(&format!("this dry run shows only the plan: {why}"));
         }
         if let Some(error) = &self.refusal {
             let cause = error.with_causes();
-            console.note(&format!("this dry run is the plan alone; trying it failed: {cause}"));
+            console.note(&format!("this dry run shows only the plan, because the trial run failed: {cause}"));
             for hint in error.hints() {
                 console.note(&format!("  hint: {hint}"));
             }

@@ -31,7 +31,7 @@ impl Warnings {
         for outcome in outcomes.iter().filter(|outcome| outcome.result == ItemResult::Done) {
             let lost = outcome.after["lost"].as_array().into_iter().flatten().filter_map(Value::as_str);
             let lost: Vec<&str> = lost.filter(|name| !NEW.contains(name)).collect();
-            let lost = (!lost.is_empty()).then(|| format!("it came back without its {}", lost.join(", ")));
+            let lost = (!lost.is_empty()).then(|| format!("it was requeued without its {}", lost.join(", ")));
             warnings.add(&outcome.named, lost.iter().chain(&outcome.warnings));
         }
         warnings
@@ -76,7 +76,9 @@ impl Warnings {
             1 => format!("{named}: {text}"),
             _ => format!("{count} items, such as {named}: {text}"),
         });
-        lines.chain((more > 0).then(|| format!("{more} more kinds of warnings: `-o json` has them all")))
+        lines.chain(
+            (more > 0).then(|| format!("other warnings not shown: {more} (use `-o json` to see them all)")),
+        )
     }
 
     pub fn value(&self) -> Value {
@@ -111,7 +113,7 @@ mod tests {
             warnings.lines().collect::<Vec<_>>(),
             [
                 format!("2 items, such as {id}: it was seen 3 times"),
-                format!("{id}: it came back without its scope"),
+                format!("{id}: it was requeued without its scope"),
                 format!("{id}: it waits"),
             ]
         );

@@ -40,7 +40,7 @@ pub struct CheckOptions {
 impl CheckOptions {
     /// The default options, with sagas and invariants from the settings.
     pub fn of(context: &Context<'_>, min_attempts: i32) -> Self {
-        let sagas = context.settings.sagas.known("which sagas there are").map(|sagas| sagas.value.clone());
+        let sagas = context.settings.sagas.known("which sagas exist").map(|sagas| sagas.value.clone());
         let invariants = Cached::from(context.invariants());
         let definitions = Cached::from(sagas);
         Self {
@@ -200,7 +200,7 @@ impl<T> Cached<T> {
     pub fn get(&self) -> Result<&T> {
         match self {
             Self::Loaded(value) => Ok(value),
-            Self::Empty => Err(Error::bug("what was to be looked at was not")),
+            Self::Empty => Err(Error::bug("the data for a check was not loaded")),
             Self::Failed(status, message, hints) => {
                 Err(hints.iter().fold(Error::new(*status, message), |error, hint| error.hint(hint)))
             }

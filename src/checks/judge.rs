@@ -48,14 +48,14 @@ fn read(chosen: &[&'static Probe], text: &str) -> Result<(&'static Measure, Rang
                 let known: Vec<&str> =
                     chosen.iter().flat_map(|probe| probe.measures).map(|measure| measure.label).collect();
                 return Err(format!(
-                    "no check that is looked at measures '{label}'; there are {}",
+                    "none of the selected checks measures '{label}'; available: {}",
                     known.join(", ")
                 ));
             }
         },
         None => match chosen {
             [probe] => (&probe.measures[0], text),
-            _ => return Err("with several checks write NAME=RANGE".to_owned()),
+            _ => return Err("use NAME=RANGE when running several checks".to_owned()),
         },
     };
     Ok((measure, range.parse()?))
@@ -165,7 +165,7 @@ impl Finding {
 
     fn leave_undecided(&mut self) {
         self.state = State::Unknown;
-        self.message = "not counted in full".to_owned();
+        self.message = "not fully counted".to_owned();
         self.command = "check --thorough".to_owned();
     }
 
@@ -188,7 +188,7 @@ impl Finding {
             // Only the whole count shows whether it has become worse since.
             self.leave_undecided();
             self.need = None;
-            self.message.insert_str(0, "acknowledged, and ");
+            self.message.insert_str(0, "acknowledged; ");
         } else if self.state > State::Ok && known.holds(now, self.state, &self.measured) {
             self.acknowledged = Some((one.clone(), known));
         }
@@ -200,7 +200,7 @@ fn at_least(text: &str) -> String {
     match text.chars().next() {
         Some('0'..='9') => format!("at least {text}"),
         _ if text.starts_with("at least") => text.to_owned(),
-        _ => format!("{text} (of those read)"),
+        _ => format!("{text} (in the rows read)"),
     }
 }
 

@@ -10,6 +10,6 @@ where
 {
     move |text| {
         let number = text.parse().ok().filter(|number| *number >= least);
-        number.ok_or_else(|| format!("give a whole number, {least} or more"))
+        number.ok_or_else(|| format!("expected a whole number, {least} or more"))
     }
 }

@@ -26,46 +26,49 @@ use crate::settings::Settings;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 pub struct MessageFlags {
-    /// Why they died or failed last, by name or number; `a,b` takes both
+    /// Last failure reason, by name or number; separate several with commas
     #[arg(long = "failure-reason", value_name = "REASON", value_delimiter = ',', value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
     failure_reasons: Vec<FailureReason>,
-    /// Message type, in full or its last part (`OrderPlaced`); * and ? match any text; for projections their name
+    /// Message type or projection name, in full or just the last part (`OrderPlaced`); supports * and ?
+    /// wildcards
     #[arg(long = "type", value_name = "GLOB")]
     message_types: Vec<Glob>,
-    /// Where they were sent to; * and ? match any text
+    /// Message destination; supports * and ? wildcards
     #[arg(long = "destination", value_name = "GLOB")]
     destinations: Vec<Glob>,
-    /// Projection; * and ? match any text
+    /// Projection name; supports * and ? wildcards
     #[arg(long = "perspective", value_name = "GLOB")]
     perspectives: Vec<Glob>,
-    /// Id of the stream
+    /// Stream id
     #[arg(long = "stream", value_name = "ID", value_parser = parse_uuid)]
     stream_ids: Vec<Uuid>,
-    /// Signature of the error, as `dlq groups` shows it
+    /// Error signature, as shown by `dlq groups`
     #[arg(long = "signature", value_name = "SIGNATURE")]
     signatures: Vec<ErrorSignature>,
-    /// What to do about the error; `whizbang classify` explains it
+    /// Recommended action for the error; see `whizbang classify`
     #[arg(long = "verdict", value_enum, value_name = "VERDICT")]
     verdicts: Vec<Verdict>,
-    /// Part of the error text; `--error-matches '(?i)TEXT'` finds it in upper and lower case
+    /// Text that the error contains; use `--error-matches '(?i)TEXT'` to ignore case
     #[arg(long, value_name = "TEXT")]
     error_contains: Vec<String>,
     /// Regular expression (PostgreSQL) that the error text matches
     #[arg(long, value_name = "REGEX")]
     error_matches: Vec<String>,
-    /// Number of attempts, as `>=10`; for projections the number of failures
+    /// Number of attempts (failures for projections), such as `>=10`
     #[arg(long, value_name = "N", value_parser = str::parse::<Attempts>)]
     attempts: Option<Attempts>,
-    /// Only those that no instance has tried yet
+    /// Only messages that no instance has attempted yet
     #[arg(long)]
     never_attempted: bool,
-    /// Only those that died, or were stored, before this time: `2h`, `22:00`, `yesterday`, `2026-12-22 22:00`
+    /// Only messages dead-lettered or stored before this time: `2h`, `22:00`, `yesterday`, `2026-12-22
+    /// 22:00`
     #[arg(long, value_name = "TIME|DURATION")]
     older_than: Option<String>,
-    /// Only those that died, or were stored, after this time, written as for --older-than; also --since
+    /// Only messages dead-lettered or stored after this time, in the same format as --older-than (alias:
+    /// --since)
     #[arg(long, alias = "since", value_name = "TIME|DURATION")]
     newer_than: Option<String>,
-    /// Text inside of the message: `payload.orderNumber=4711`, or `scope.tenant=acme` for a tenant
+    /// Match a value in the message: `payload.orderNumber=4711`, or `scope.tenant=acme` for a tenant
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
 }
@@ -122,7 +125,7 @@ impl MessageFlags {
 
     fn filter(self, settings: &Settings) -> Result<MessageFilter> {
         if self.error_contains.iter().chain(&self.error_matches).any(|text| text.contains('\0')) {
-            return Err(Error::usage("an error text cannot hold a NUL character"));
+            return Err(Error::usage("the error text can't contain a NUL character"));
         }
         if self.error_matches.iter().any(|pattern| pattern.len() > MAX_PATTERN_BYTES) {
             return Err(Error::usage(format!(
@@ -152,15 +155,16 @@ impl MessageFlags {
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Filter")]
 pub struct DeadLetterFlags {
-    /// Where they came from
+    /// Source table
     #[arg(long = "table", value_enum, value_name = "TABLE")]
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     messages: MessageFlags,
-    /// pending, recovering, held, recovered or given-up; undecided: not recovered, given up or held by an operator
+    /// Status: pending, recovering, held, recovered, given-up or undecided (not recovered, given up or held
+    /// by an operator)
     #[arg(long = "status", value_name = "STATUS", value_parser = NamedValue::<RecoveryStatus>::new(RecoveryStatus::names()), hide_possible_values = true)]
     statuses: Vec<RecoveryStatus>,
-    /// Version of the service under which they died
+    /// Service version that was running when the message was dead-lettered
     #[arg(long = "generation", value_name = "TAG")]
     generations: Vec<String>,
 }
@@ -228,13 +232,13 @@ pub struct WorkFlags {
     pub tables: Vec<WorkTable>,
     #[command(flatten)]
     messages: MessageFlags,
-    /// Handler of an inbox row; * and ? match any text
+    /// Inbox handler name; supports * and ? wildcards
     #[arg(long = "handler", value_name = "GLOB")]
     handlers: Vec<Glob>,
-    /// At least so many attempts; for projections so many failures
+    /// Minimum number of attempts (failures for projections)
     #[arg(long, value_name = "N", conflicts_with = "attempts", value_parser = at_least(0_i32))]
     min_attempts: Option<i32>,
-    /// Only rows that failed and wait for another try
+    /// Only rows that failed and are waiting for a retry
     #[arg(long)]
     failed_only: bool,
 }
@@ -283,8 +287,8 @@ pub fn judge_for(verdicts: &[Verdict], settings: &Settings) -> Result<Arc<Judge>
         [] => settings.judge.shown(),
         _ => settings
             .judge
-            .known("how errors are to be judged")
-            .map_err(|error| error.hint("or leave out `--verdict`, and the command does without it"))?,
+            .known("how to classify errors")
+            .map_err(|error| error.hint("or run the command without `--verdict`"))?,
     };
     Ok(Arc::clone(judge))
 }

@@ -19,7 +19,7 @@ const MAX_REPORTED_LINES: usize = 5;
 
 #[derive(Args, Clone, Debug)]
 pub struct IdArgs {
-    /// Ids; `-` reads them from standard input, `@FILE` from a file
+    /// Ids, or `-` to read them from standard input, or `@FILE` to read them from a file
     #[arg(value_name = "ID", required = true)]
     pub ids: Vec<String>,
 }
@@ -62,25 +62,25 @@ impl IdArgs {
         let (ids, duplicates) = list.distinct();
         // An empty result from the previous command in a pipe is not an error.
         if ids.is_empty() && wrong.is_empty() && has_text {
-            console.note("no ids were read: nothing to do");
+            console.note("no ids were read; nothing to do");
             return Ok(NamedIds::default());
         }
         if ids.is_empty() {
             return Err(match wrong.first() {
                 Some(Malformed { line: Some(line), word }) if word.is_empty() => {
-                    Error::usage(format!("line {line} holds no id, and no other line does"))
+                    Error::usage(format!("no id found on line {line} or any other line"))
                 }
                 Some(Malformed { line, word }) => {
-                    let place = line.map(|line| format!(" in line {line}")).unwrap_or_default();
-                    Error::usage(format!("'{word}'{place} is not an id"))
-                        .hint(format!("look for it with {}", command!("find {}", quote(word))))
+                    let place = line.map(|line| format!(" on line {line}")).unwrap_or_default();
+                    Error::usage(format!("'{word}'{place} is not a valid id"))
+                        .hint(format!("search for it with {}", command!("find {}", quote(word))))
                 }
                 None => Error::usage("no ids were given"),
             });
         }
         warn_of_lines(&wrong, console);
         if duplicates > 0 {
-            console.note(&format!("{} given more than once; each is done once", duplicates));
+            console.note(&format!("{} specified more than once; duplicates are ignored", duplicates));
         }
         Ok(NamedIds { ids, malformed: wrong.into_iter().map(shown).collect() })
     }
@@ -93,7 +93,7 @@ pub fn text_of<'c>(
 ) -> Result<Option<(&'c str, Box<dyn Read + 'c>)>> {
     if argument == "-" {
         if console.interactive() {
-            console.note("type or paste the ids, one a line; Ctrl-D on an empty line ends them");
+            console.note("type or paste the ids, one per line, then press Ctrl-D on an empty line");
         }
         return Ok(Some(("standard input", Box::new(console.stdin()))));
     }
@@ -106,13 +106,13 @@ fn warn_of_lines(wrong: &[Malformed], console: &mut Console) {
     let mut lines = wrong.iter().filter_map(|wrong| Some((wrong.line?, &wrong.word)));
     for (line, word) in lines.by_ref().take(MAX_REPORTED_LINES) {
         console.warn(&match word.as_str() {
-            "" => format!("line {line} holds no id"),
-            word => format!("line {line} holds what is no id: '{word}'"),
+            "" => format!("line {line} has no id"),
+            word => format!("line {line}: '{word}' is not a valid id"),
         });
     }
     let more = lines.count();
     if more > 0 {
-        console.warn(&format!("{more} more words in the list are no ids"));
+        console.warn(&format!("other invalid ids in the list: {more}"));
     }
 }
 

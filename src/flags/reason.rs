@@ -8,25 +8,25 @@ use crate::error::{Error, Result};
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Change")]
 pub struct ChangeFlags {
-    /// Why, for the record [env: WHIZBANG_REASON]
+    /// Reason for the change, saved in the audit log [env: WHIZBANG_REASON]
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
-    /// Ticket of the incident, for the record [env: WHIZBANG_TICKET]
+    /// Incident ticket, saved in the audit log [env: WHIZBANG_TICKET]
     #[arg(long, value_name = "TEXT")]
     pub ticket: Option<String>,
-    /// Show what would be done, and change nothing
+    /// Preview the change without making it
     #[arg(long)]
     pub dry_run: bool,
-    /// Do not ask
+    /// Skip the confirmation prompt
     #[arg(long)]
     pub yes: bool,
     /// Do nothing unless exactly N items match
     #[arg(long, value_name = "N")]
     pub expect: Option<u64>,
-    /// Emergency: skip the approval of a second person. This is recorded permanently
+    /// Skip the approval in an emergency (recorded permanently in the audit log)
     #[arg(long)]
     pub break_glass: bool,
-    /// Go on although this version does not know the service's schema, and a trial failed
+    /// Continue even if this version doesn't recognize the service's schema and a trial run failed
     #[arg(long)]
     pub allow_unknown_schema: bool,
 }
@@ -50,12 +50,13 @@ impl ChangeFlags {
         // A dry run needs no reason.
         let reason = given.unwrap_or(if self.dry_run { "dry run" } else { "" });
         if !reason.is_empty() && reason.chars().all(|letter| letter == '.') {
-            return Err(Error::usage(format!("'{reason}' stands for a reason"))
-                .hint("say why the change is made, such as `--reason 'the broker is back'`"));
+            return Err(Error::usage(format!("'{reason}' is a placeholder, not a reason"))
+                .hint("explain why you are making the change, such as `--reason 'the broker is back'`"));
         }
         if reason.is_empty() {
-            return Err(Error::usage("a change needs a reason")
-                .hint("give it with `--reason TEXT` or WHIZBANG_REASON"));
+            return Err(
+                Error::usage("a change needs a reason").hint("use `--reason TEXT` or set WHIZBANG_REASON")
+            );
         }
         let ticket = self
             .ticket
@@ -65,7 +66,7 @@ impl ChangeFlags {
             .filter(|ticket| !ticket.is_empty());
         for (name, text) in [("reason", Some(reason)), ("ticket", ticket)] {
             if text.is_some_and(contains_control) {
-                return Err(Error::usage(format!("the {name} has control characters"))
+                return Err(Error::usage(format!("the {name} contains control characters"))
                     .hint(format!("write the {name} as one line of plain text")));
             }
         }

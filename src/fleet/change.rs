@@ -91,11 +91,14 @@ impl Fleet<'_> {
             self.console.note(&format!("nothing to change in {}", untouched.join(", ")));
         }
         let (status, why) = if proposals.iter().any(|proposal| proposal.command.is_some()) {
-            (ExitStatus::Declined, "a change is about one service, so run each command")
+            (
+                ExitStatus::Declined,
+                "a change applies to one service at a time, so run each command separately",
+            )
         } else if !proposals.is_empty() {
-            (ExitStatus::Conflict, "no service would change anything")
+            (ExitStatus::Conflict, "there is nothing to change in any service")
         } else if any_unknown {
-            (ExitStatus::Conflict, "no service that answered has what you asked for")
+            (ExitStatus::Conflict, "no match in any service that responded")
         } else {
             return Ok(self.status_of_list(0));
         };
@@ -147,14 +150,19 @@ pub static KIND: Kind<Proposal> = Kind {
     version: 1,
     doc: "What a change would do in one service of a fleet",
     columns: &[
-        Column::new("profile", "the profile of the service").shows(|row| row.profile.as_str().into()),
-        Column::new("items", "how many items would be changed at the most; null if that is not known")
+        Column::new("profile", "the service's profile").shows(|row| row.profile.as_str().into()),
+        Column::new("items", "maximum number of items that would be changed; null if unknown")
             .right()
             .shows(|row| row.items.map(u64::cast_signed).into()),
-        Column::new("command", "makes the change there; null if every item would be skipped")
+        Column::new(
+            "command",
+            "the command that makes the change in this service; null if every item would be skipped",
+        )
+        .whole()
+        .shows(|row| row.command.clone().into()),
+        Column::new("dry_run", "the output lines of the dry run")
             .whole()
-            .shows(|row| row.command.clone().into()),
-        Column::new("dry_run", "the lines of its dry run").whole().shows(|row| row.dry_run.clone().into()),
+            .shows(|row| row.dry_run.clone().into()),
     ],
     id: "command",
     shape: Shape::Advice,

@@ -21,7 +21,7 @@ use crate::view::{Kind, Layout, Recorded, Summary};
 
 /// The field that every report of a fleet has in its summary.
 pub const SUMMARY: (&str, &str) =
-    ("fleet", "one object for each profile: profile, answered, exit_code, error and its own summary");
+    ("fleet", "one object per profile: profile, answered, exit_code, error and its own summary");
 
 /// As much stack as the main thread usually has, because the same commands run here.
 const STACK: usize = 8 << 20;
@@ -53,8 +53,8 @@ impl<'a> Fleet<'a> {
     pub fn new(name: &str, launch: Launch, console: &'a mut Console) -> Result<Self> {
         let flags = &launch.globals.connection;
         if flags.profile.is_some() || flags.database_url.is_some() {
-            return Err(Error::usage("--fleet goes with neither --profile nor --database-url")
-                .hint("give only one of them"));
+            return Err(Error::usage("--fleet can't be used with --profile or --database-url")
+                .hint("use only one of them"));
         }
         let member = |profile| Member {
             profile,
@@ -65,7 +65,7 @@ impl<'a> Fleet<'a> {
         };
         let members = fleet_profiles(name, &launch.env)?.into_iter().map(member).collect();
         if let Some(schema) = launch.env.var("WHIZBANG_SCHEMA") {
-            console.warn(&format!("WHIZBANG_SCHEMA is set, so every profile means the schema {schema}"));
+            console.warn(&format!("WHIZBANG_SCHEMA is set, so every profile uses schema {schema}"));
         }
         let mut layout = console.layout().clone();
         if let Some(columns) = &mut layout.columns {
@@ -103,7 +103,7 @@ impl<'a> Fleet<'a> {
             };
             let threads: Vec<_> = members.iter().map(start).collect();
             for (member, thread) in members.into_iter().zip(threads) {
-                let lost = || (Err(Error::bug("its thread ended without an answer")), Transcript::default());
+                let lost = || (Err(Error::bug("its thread ended without a result")), Transcript::default());
                 let (result, mut transcript) =
                     thread.ok().and_then(|thread| thread.join().ok()).unwrap_or_else(lost);
                 transcript.remarks.splice(..0, member.transcript.remarks.drain(..));
@@ -131,8 +131,8 @@ impl<'a> Fleet<'a> {
     /// Refuses a command that works on one database only.
     pub fn needs_profile(&self, command: &str) -> Error {
         let profiles: Vec<&str> = self.members.iter().map(|member| member.profile.as_str()).collect();
-        Error::usage(format!("`{command}` does not work on a fleet"))
-            .hint(format!("replace `--fleet` by `--profile` and one of: {}", profiles.join(", ")))
+        Error::usage(format!("`{command}` doesn't support --fleet"))
+            .hint(format!("use `--profile` instead of `--fleet`, with one of: {}", profiles.join(", ")))
     }
 
     pub fn is_complete(&self) -> bool {
@@ -202,7 +202,7 @@ impl<'a> Fleet<'a> {
             return first.status();
         }
         let missing: Vec<&str> = self.failures().map(|(profile, _)| profile).collect();
-        let warning = format!("this is not the whole fleet: {} did not answer", missing.join(", "));
+        let warning = format!("results are incomplete: {} did not respond", missing.join(", "));
         self.console.warn(&warning);
         ExitStatus::Partial
     }

@@ -41,7 +41,7 @@ pub async fn run(command: &[String], limit: Duration, env: &Env) -> CommandResul
     match tokio::time::timeout(limit, attempt(command, env)).await {
         Ok(ended) => ended,
         Err(_) => {
-            let why = format!("it did not end within {}", humantime::format_duration(limit));
+            let why = format!("it timed out after {}", humantime::format_duration(limit));
             CommandResult::failure(Termination::Killed, why)
         }
     }
@@ -62,7 +62,7 @@ impl CommandResult {
 
 async fn attempt(command: &[String], env: &Env) -> CommandResult {
     let Some((program, arguments)) = command.split_first() else {
-        return CommandResult::failure(Termination::NotStarted, "it names no program");
+        return CommandResult::failure(Termination::NotStarted, "no program is specified");
     };
     let mut process = Command::new(program);
     process.args(arguments).env_clear().envs(env.variables());
@@ -74,7 +74,7 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
         Err(error) => {
             return CommandResult::failure(
                 Termination::NotStarted,
-                format!("'{program}' cannot be started: {error}"),
+                format!("could not start '{program}': {error}"),
             );
         }
     };
@@ -93,10 +93,10 @@ async fn attempt(command: &[String], env: &Env) -> CommandResult {
         None => Termination::Killed,
     };
     let output = match status {
-        Err(error) => Err(format!("it cannot be waited for: {error}")),
+        Err(error) => Err(format!("could not wait for it: {error}")),
         Ok(status) if !status.success() => Err(format!("it failed ({status})")),
         Ok(_) if output.more => Err(format!("it printed more than {LONGEST_OUTPUT} bytes")),
-        Ok(_) => String::from_utf8(output.bytes).map_err(|_| "what it printed is not UTF-8".to_owned()),
+        Ok(_) => String::from_utf8(output.bytes).map_err(|_| "its output is not valid UTF-8".to_owned()),
     };
     CommandResult {
         termination,
@@ -172,7 +172,7 @@ mod tests {
         let mark = folder.path().join("went-on");
         let script = format!("(sleep 2; touch '{}') & sleep 60", mark.display());
         let late = ended(&script, Duration::from_millis(300));
-        assert!(late.output.unwrap_err().contains("did not end within 300ms"));
+        assert!(late.output.unwrap_err().contains("timed out after 300ms"));
         assert!(ended("sleep 60 & echo x", Duration::from_millis(300)).output.is_err());
         assert!(begun.elapsed() < Duration::from_secs(10));
         std::thread::sleep(Duration::from_millis(2_500));
@@ -185,6 +185,6 @@ mod tests {
         let command = ["/nonexistent/probe".to_owned()];
         let ended = runtime.block_on(run(&command, LONG, &Env::empty()));
         assert_eq!(ended.termination, Termination::NotStarted);
-        assert!(ended.output.unwrap_err().starts_with("'/nonexistent/probe' cannot be started"));
+        assert!(ended.output.unwrap_err().starts_with("could not start '/nonexistent/probe'"));
     }
 }

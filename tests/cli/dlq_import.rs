@@ -398,6 +398,6 @@ async fn a_file_that_is_edited_after_the_question_is_not_imported(db: TestDataba
     std::fs::write(&file, lines.replace("Shop.Paid", "Shop.Sent")).unwrap();
     terminal.send("y");
     let stopped = terminal.finish().expect_status(1);
-    assert!(stopped.stdout.contains("the file changed while it was read"), "{}", stopped.stdout);
+    assert!(stopped.stdout.contains("the file changed while it was being read"), "{}", stopped.stdout);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
 }

@@ -51,7 +51,7 @@ async fn the_name_of_the_database_has_to_be_typed() {
     for (typed, status, expected) in [("y", 5, 0), (db.name(), 0, 1)] {
         let program = production(&db).args(["park", &id, "--reason", "r"]);
         let mut terminal = program.spawn_on_terminal();
-        terminal.expect("name of the database");
+        terminal.expect("database name");
         terminal.send_line(typed);
         let output = terminal.finish();
         assert_eq!((output.status, parked(&db).await), (status, expected), "{typed}: {}", output.stdout);

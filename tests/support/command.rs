@@ -207,7 +207,7 @@ impl Output {
     /// The words of the printed undo command, without the reason.
     #[track_caller]
     pub fn way_back(&self) -> Vec<&str> {
-        let line = self.stderr.lines().find_map(|line| line.strip_prefix("take back: whizbang "));
+        let line = self.stderr.lines().find_map(|line| line.strip_prefix("undo:   whizbang "));
         let line = line.unwrap_or_else(|| panic!("no way back in {}", self.stderr));
         line.strip_suffix(" --reason '..'").expect("a reason to be filled in").split(' ').collect()
     }

@@ -63,12 +63,12 @@ pub async fn apply(
     let run = RunResults { action: request.action, operation: Some(operation), ended, tally };
     let reported = report_run(context, run, &warnings);
     if let Some(Stop { why, at_canary }) = stopped {
-        let another = if at_canary { "   (begins with another canary)" } else { "" };
+        let another = if at_canary { "   (starts with a new canary)" } else { "" };
         context.console.warn(&format!("stopped: {why}"));
         for (what, next, more) in [
-            ("see why: ", command!("operation show {operation} --outcomes"), ""),
-            ("continue:", command!("operation resume {operation}"), another),
-            ("end it:  ", command!("operation cancel {operation}"), ""),
+            ("details:", command!("operation show {operation} --outcomes"), ""),
+            ("resume: ", command!("operation resume {operation}"), another),
+            ("cancel: ", command!("operation cancel {operation}"), ""),
         ] {
             context.console.note(&format!("{what}  {}{more}", next.line()));
         }
@@ -158,7 +158,9 @@ async fn do_chunks(
                         return Err(with_resume_hints(error, operation));
                     }
                     Err(error) => error,
-                    Ok(_) => Error::new(ExitStatus::Conflict, "another session works on what is left"),
+                    Ok(_) => {
+                        Error::new(ExitStatus::Conflict, "another session is working on the remaining items")
+                    }
                 };
                 // A worker or another operator holds locks. A session that shares the operation may have finished it.
                 let now = current_totals(context, operation).await?;
@@ -185,14 +187,14 @@ async fn do_chunks(
 
 async fn current_totals(context: &mut Context<'_>, operation: Uuid) -> Result<Tally> {
     let totals = context.store.read_bare(async |tx| totals(tx, operation).await).await?;
-    totals.ok_or_else(|| Error::bug("the operation is gone"))
+    totals.ok_or_else(|| Error::bug("the operation no longer exists"))
 }
 
 pub(super) fn with_resume_hints(error: Error, operation: Uuid) -> Error {
     error
         .hint(format!(
-            "go on with {}: what was committed stays done",
+            "resume with {}; changes that were already committed are kept",
             command!("operation resume {operation}")
         ))
-        .hint(format!("look with {}", command!("operation show {operation}")))
+        .hint(format!("check its status with {}", command!("operation show {operation}")))
 }

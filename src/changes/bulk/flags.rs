@@ -10,7 +10,7 @@ pub const CHUNK: u32 = 500;
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Many items")]
 pub struct BulkFlags {
-    /// Change nothing yet: keep the plan, which `operation apply` does later
+    /// Save the change as a plan to run later with `operation apply`
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     pub plan_only: bool,
     /// Hold the dead letters until the operation comes to them; only a replay takes them away from the service.
@@ -19,10 +19,11 @@ pub struct BulkFlags {
     /// Do nothing if more than N items match
     #[arg(long, value_name = "N")]
     pub max_items: Option<u64>,
-    /// Change so many items in one transaction [default: 500; replay: 2000 where the outbox has no index by stream]
+    /// Number of items to change per transaction [default: 500; replay: 2000 if the outbox has no index by
+    /// stream]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub chunk: Option<u32>,
-    /// How fast, and what stops it
+    /// Rate limits and stop conditions
     #[command(flatten)]
     pub pace: PaceFlags,
 }

@@ -38,39 +38,44 @@ const MIN_SAMPLE: usize = 20;
 #[derive(Args, Clone, Debug, Default, PartialEq, Eq)]
 #[command(next_help_heading = "Many items")]
 pub struct PaceFlags {
-    /// Change at most so many items a second
+    /// Maximum number of items to change per second
     #[arg(long, value_name = "N/s", value_parser = parse_rate)]
     rate: Option<u32>,
-    /// Pause while more than N messages wait in a work table
+    /// Pause while more than N messages are waiting in a work table
     #[arg(long, value_name = "N", value_parser = at_least(1_u32))]
     max_waiting: Option<u32>,
-    /// Stop if more than this share of the planned items has changed since
+    /// Stop if more than this percentage of the items changed after planning
     #[arg(long, value_name = "P%", value_parser = parse_percent)]
     max_drift: Option<u32>,
-    /// Change only N messages first, of different streams and errors; go on when they are processed or have failed again
+    /// Start with N messages from different streams and errors, and continue once they are processed or
+    /// fail again
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     canary: Option<u32>,
-    /// Stop if the first messages take longer than this [default: 5m]
+    /// Stop if the canary takes longer than this [default: 5m]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     canary_wait: Option<Duration>,
-    /// Change all at once, also in production
+    /// Skip the canary, even in production
     #[arg(long, conflicts_with = "canary")]
     no_canary: bool,
-    /// Stop if more than this share of the messages fails again [default: 10% with --canary]
+    /// Stop if more than this percentage of the messages fail again [default: 10% with --canary]
     #[arg(long, value_name = "P%", value_parser = parse_percent)]
     stop_on_refailure: Option<u32>,
 }
 
 fn parse_rate(text: &str) -> Result<u32, String> {
     let number = text.strip_suffix("/s").unwrap_or(text);
-    number.parse().ok().filter(|rate| *rate > 0).ok_or_else(|| "write items a second, as `200/s`".to_owned())
+    number
+        .parse()
+        .ok()
+        .filter(|rate| *rate > 0)
+        .ok_or_else(|| "expected a number of items per second, such as `200/s`".to_owned())
 }
 
 /// Parses a whole percentage, such as `10%`.
 pub fn parse_percent(text: &str) -> Result<u32, String> {
     let number = text.strip_suffix('%').unwrap_or(text);
     let percent = number.parse().ok().filter(|percent| *percent <= 100);
-    percent.ok_or_else(|| "write a whole share from 0% to 100%".to_owned())
+    percent.ok_or_else(|| "expected a whole percentage from 0% to 100%".to_owned())
 }
 
 /// Whether the action lets messages run, so that there are outcomes to watch.
@@ -94,7 +99,7 @@ impl PaceFlags {
         };
         if (pace.canary.is_some() || pace.stop_on_refailure.is_some()) && !lets_run(action) {
             return Err(Error::usage(format!(
-                "no message runs after '{}', so a canary shows nothing",
+                "'{}' doesn't run any messages, so a canary has nothing to test",
                 action.name()
             )));
         }
@@ -125,9 +130,9 @@ impl PaceFlags {
             return Ok(());
         }
         Err(Error::usage(format!(
-            "in production a replay of more than {CANARY_IN_PRODUCTION} messages begins with a canary"
+            "in production, a replay of more than {CANARY_IN_PRODUCTION} messages needs a canary"
         ))
-        .hint("give `--canary 50`, or `--no-canary` to go without"))
+        .hint("use `--canary 50`, or `--no-canary` to skip it"))
     }
 }
 
@@ -286,7 +291,8 @@ impl Pacer {
         let allowed = expected + matched as f64 * f64::from(most) / 100.0;
         Ok((not_done as f64 > allowed).then(|| {
             Stop::of(format!(
-                "{not_done} of {matched} items could not be done, and the plan let {expected:.0} be expected: more than the {most}% of --max-drift changed since"
+                "{not_done} of {matched} items could not be changed (the plan expected \
+                 {expected:.0}); more than {most}% changed after planning (--max-drift)"
             ))
         }))
     }
@@ -331,7 +337,7 @@ impl Pacer {
                 let Some(first) = became.first().filter(|_| self.done == 0) else { return Ok(Err(stop)) };
                 self.below = first.ordinal;
                 context.console.note(&format!(
-                    "canary: {refailed} of {} messages had failed again; others run first",
+                    "canary: {refailed} of {} messages failed again last time; starting with different ones",
                     became.len()
                 ));
                 continue;
@@ -346,7 +352,8 @@ impl Pacer {
             }
             let begun = *since.get_or_insert_with(|| {
                 context.console.note(&format!(
-                    "canary: {} messages run first; the others follow when these are processed, or failed again, {} at most",
+                    "canary: running {} first; the rest follow once the canary is processed or fails \
+                     again (timeout: {})",
                     canary.done,
                     humantime::format_duration(wait)
                 ));
@@ -354,13 +361,13 @@ impl Pacer {
             });
             if waiting == 0 {
                 context.console.note(&format!(
-                    "canary: {refailed} of {} messages failed again; the others follow",
+                    "canary: {refailed} of {} messages failed again; continuing with the rest",
                     became.len()
                 ));
                 self.passed = true;
             } else if begun.elapsed() >= wait {
                 return Ok(Err(Stop::of(format!(
-                    "{waiting} of the {} messages of the canary still wait after {}",
+                    "{waiting} of {} canary messages still waiting after {}",
                     became.len(),
                     humantime::format_duration(wait)
                 ))));
@@ -393,7 +400,7 @@ impl Pacer {
         let most = self.pace.refailure()? as usize;
         (of >= at_least && refailed * 100 > of * most).then(|| {
             Stop::of(format!(
-                "{refailed} of {of} messages failed again, more than the {most}% of --stop-on-refailure"
+                "{refailed} of {of} messages failed again, which exceeds {most}% (--stop-on-refailure)"
             ))
         })
     }
@@ -408,7 +415,7 @@ impl Pacer {
                 return Ok(());
             }
             if !std::mem::replace(&mut self.paused, true) {
-                context.console.note(&format!("paused: more than {most} messages wait for the service"));
+                context.console.note(&format!("paused: the service has more than {most} messages waiting"));
             }
             tokio::time::sleep(POLL).await;
         }

@@ -26,38 +26,42 @@ pub struct ResultRow {
 const COLUMNS: &[Field<ItemRow>] = &[
     Column::new(
         "id",
-        "the id as it was given; `-o ids` has only those of items that are done, in a preview pending",
+        "the id as specified; `-o ids` prints only items that are done (in a preview, pending)",
     )
     .shows(|item| item.outcome.named.as_str().into()),
-    Column::new("action", "what was asked for").wide().shows(|item| item.action.name().into()),
+    Column::new("action", "the requested action").wide().shows(|item| item.action.name().into()),
     Column::new("table", "outbox, inbox, perspective or broker")
         .shows(|item| item.outcome.target.as_ref().map(|target| target.source_table.clone()).into()),
-    Column::new("result", "done, skipped, failed or pending; in a preview pending means: would be done")
-        .ids_of(&["done", "pending"])
-        .shows(|item| item.outcome.result.name().into()),
-    Column::new("code", "why not, stable").shows(|item| item.outcome.code.clone().into()),
-    Column::new("message_id", "the message (event_work_id of a perspective event)")
+    Column::new(
+        "result",
+        "done, skipped, failed or pending; in a preview, pending means the item would be changed",
+    )
+    .ids_of(&["done", "pending"])
+    .shows(|item| item.outcome.result.name().into()),
+    Column::new("code", "stable code for why the item was not changed")
+        .shows(|item| item.outcome.code.clone().into()),
+    Column::new("message_id", "the message id (event_work_id for a perspective event)")
         .wide()
         .shows(|item| item.outcome.target.as_ref().map(|target| target.message_id).into()),
-    Column::new("dead_letter_id", "the dead letter, where there is one")
+    Column::new("dead_letter_id", "the dead letter id, if any")
         .wide()
         .shows(|item| item.outcome.target.as_ref().and_then(|target| target.dead_letter_id).into()),
-    Column::new("stream_id", "the stream")
+    Column::new("stream_id", "the stream id")
         .wide()
         .shows(|item| item.outcome.target.as_ref().and_then(|target| target.stream_id).into()),
     Column::new("lost", "columns of a replayed row that could not be restored")
         .wide()
         .shows(|item| lost(&item.outcome)),
-    Column::new("after", "what describes the row after the change").wide().shows(|item| {
+    Column::new("after", "the state of the row after the change").wide().shows(|item| {
         match &item.outcome.after {
             Value::Null => Cell::None,
             after => Cell::Json(after.clone()),
         }
     }),
-    Column::new("warnings", "what to know about it (on standard error beside a table)")
+    Column::new("warnings", "warnings about the item (printed to standard error with table output)")
         .wide()
         .shows(|item| Cell::List(item.outcome.warnings.clone())),
-    Column::new("message", "what was done, or why not")
+    Column::new("message", "what was done, or why the item was not changed")
         .whole()
         .shows(|item| item.outcome.message.as_str().into()),
 ];
@@ -65,21 +69,22 @@ const COLUMNS: &[Field<ItemRow>] = &[
 const TOTALS: &[(&str, &str)] = &[
     (
         "operation_id",
-        "the operation in the record (not in a preview); null without items, which leave no record",
+        "the operation id in the audit log (not in a preview); null if there were no items, because \
+         nothing is logged then",
     ),
-    ("action", "what was asked for"),
-    ("overrides", "override flags in force"),
+    ("action", "the requested action"),
+    ("overrides", "override flags in effect"),
     ("matched", "items: done + skipped + failed + pending"),
     ("done", "items changed"),
-    ("skipped", "items left alone because of their state"),
-    ("failed", "ids that name no row or several, and rows the server refused to change"),
+    ("skipped", "items skipped because of their state"),
+    ("failed", "ids that match no row or several rows, and rows the server refused to change"),
     ("pending", "in a preview: items that would be changed"),
 ];
 
 pub static KIND: Kind<ItemRow> = Kind {
     name: "change",
     version: 1,
-    doc: "One item of a change with what became of it",
+    doc: "The result of a change for one item",
     columns: COLUMNS,
     id: "id",
     shape: Shape::Advice,
@@ -90,7 +95,7 @@ pub static KIND: Kind<ItemRow> = Kind {
 pub static PREVIEW: Kind<ItemRow> = Kind {
     name: "preview",
     version: 1,
-    doc: "One item of a change that was not made, with what would become of it",
+    doc: "The expected result of a change for one item, in a preview",
     columns: COLUMNS,
     id: "id",
     shape: Shape::Advice,
@@ -100,52 +105,58 @@ pub static PREVIEW: Kind<ItemRow> = Kind {
 pub static PLAN: Kind<PlanRow> = Kind {
     name: "plan",
     version: 1,
-    doc: "Something that items of a planned change have in common",
+    doc: "A group of items in a planned change",
     columns: &[
-        Column::new("operation_id", "the planned operation; null where the plan is not kept").wide()
+        Column::new("operation_id", "the id of the planned operation; null if the plan is not saved")
+            .wide()
             .shows(|row| row.operation.into()),
         Column::new(
             "by",
-            "all, table, reason, type, canary (done first), streams, signature, objection (what keeps items from being done), warning, would be done, or sample",
+            "all, table, reason, type, canary (changed first), streams, signature, objection (why \
+             items would be skipped), warning, would be done, or sample",
         )
         .shows(|row| row.group.by.into()),
-        Column::new("value", "the table, the reason, .., the code of the objection")
+        Column::new("value", "the value the group shares, such as a table, reason or objection code")
             .shows(|row| row.group.value.as_str().into()),
-        Column::new("count", "how many").right()
-            .shows(|row| row.group.span.count.into()),
-        Column::new("at_least", "whether there may be more: not all items were judged within the time limit")
-            .shows(|row| row.group.at_least.into()),
-        Column::new("oldest_at", "when the oldest died, or was stored")
+        Column::new("count", "number of items").right().shows(|row| row.group.span.count.into()),
+        Column::new(
+            "at_least",
+            "whether the count is a lower bound, because not all items were checked before the timeout",
+        )
+        .shows(|row| row.group.at_least.into()),
+        Column::new("oldest_at", "when the oldest item was dead-lettered or stored")
             .shows(|row| row.group.span.oldest_at.into()),
-        Column::new("newest_at", "when the newest died, or was stored")
+        Column::new("newest_at", "when the newest item was dead-lettered or stored")
             .shows(|row| row.group.span.newest_at.into()),
     ],
     id: "operation_id",
     shape: Shape::List,
     summary: &[
-        ("operation_id", "the planned operation; null where the plan is not kept"),
-        ("action", "what was asked for"),
+        ("operation_id", "the id of the planned operation; null if the plan is not saved"),
+        ("action", "the requested action"),
         ("matched", "items"),
         (
             "digest",
-            "over action, parameters and items: the same plan has the same; null where the items were only counted",
+            "digest of the action, parameters and items, equal for identical plans; null if the items \
+             were only counted",
         ),
-        ("judged", "items looked at one by one within the time limit"),
-        ("ready", "of these, those that would be changed"),
+        ("judged", "items checked individually before the timeout"),
+        ("ready", "checked items that would be changed"),
     ],
 };
 
 pub static RESULTS: Kind<ResultRow> = Kind {
     name: "operation-results",
     version: 1,
-    doc: "Items of an operation that ended alike",
+    doc: "Items of an operation, grouped by result",
     columns: &[
-        Column::new("operation_id", "the operation").wide().shows(|row| row.operation.into()),
+        Column::new("operation_id", "the operation id").wide().shows(|row| row.operation.into()),
         Column::new("result", "done, skipped, failed or pending")
             .shows(|row| row.ended.result.clone().into()),
-        Column::new("code", "why not, stable").shows(|row| row.ended.code.clone().into()),
-        Column::new("count", "how many").right().shows(|row| row.ended.count.into()),
-        Column::new("message", "of the first of them: what was done, or why not")
+        Column::new("code", "stable code for why the items were not changed")
+            .shows(|row| row.ended.code.clone().into()),
+        Column::new("count", "number of items").right().shows(|row| row.ended.count.into()),
+        Column::new("message", "what was done to the first item, or why it was not changed")
             .whole()
             .shows(|row| row.ended.message.clone().into()),
     ],
@@ -154,17 +165,17 @@ pub static RESULTS: Kind<ResultRow> = Kind {
     summary: &[
         (
             "operation_id",
-            "the operation in the record; null where nothing was selected, which leaves no record",
+            "the operation id in the audit log; null if nothing was selected, because nothing is logged then",
         ),
-        ("action", "what was asked for"),
+        ("action", "the requested action"),
         ("matched", "items: done + skipped + failed + pending"),
         ("done", "items changed"),
-        ("skipped", "items left alone because of their state, or left undone by a cancel"),
-        ("failed", "ids that name no row or several, and rows the server refused to change"),
-        ("pending", "items left to do"),
+        ("skipped", "items skipped because of their state, or because the operation was cancelled"),
+        ("failed", "ids that match no row or several rows, and rows the server refused to change"),
+        ("pending", "items remaining"),
         (
             "warnings",
-            "what is to be known of the items that were just done: count, id of the first and message of each kind; else null",
+            "warnings about the items just changed, each with a count, the first id and a message; otherwise null",
         ),
     ],
 };

@@ -184,8 +184,8 @@ fn made(operation: Uuid, tally: Tally) -> Conclusion {
 fn unwritten(error: Error, operation: Uuid, tally: Tally) -> Error {
     let what = if tally.done > 0 { "the change was made" } else { "nothing was changed" };
     error
-        .with_message(format!("{what}, but the report of it could not be written"))
-        .hint(format!("run {} to see what became of each item", command!("audit show {operation}")))
+        .with_message(format!("{what}, but the report could not be written"))
+        .hint(format!("run {} to see the result for each item", command!("audit show {operation}")))
 }
 
 /// The results of a run of an operation, which may have stopped early.
@@ -227,7 +227,7 @@ pub(super) fn report_run(
     }
     if tally.skipped + tally.failed > 0 {
         let which = command!("audit show {operation} --result skipped,failed");
-        context.console.note(&format!("  see them: {}", which.line()));
+        context.console.note(&format!("  details: {}", which.line()));
     }
     follow_up(context.console, action, operation, changed);
     written.map_err(|error| unwritten(error, operation, changed))?;

@@ -95,14 +95,14 @@ impl Preview<'_> {
         let (members, judged, action, past) =
             (assessment.members, assessment.judged, action.name(), action.past());
         if self.digest.is_none() && !self.named {
-            return format!("{action}: {members} matched; what stands against each was not looked at");
+            return format!("{action}: {members} matched; the items were not checked individually");
         }
         let left = match judged - assessment.ready() {
             0 => String::new(),
             left => format!(", {left} skipped"),
         };
         let so_far =
-            if judged < members { format!(" of the {judged} looked at so far") } else { String::new() };
+            if judged < members { format!(" of the {judged} checked so far") } else { String::new() };
         format!("{action}: {members} matched, {} would be {past}{left}{so_far}", assessment.ready())
     }
 }

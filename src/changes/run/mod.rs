@@ -119,7 +119,7 @@ impl<'a> Change<'a> {
             return Ok(());
         };
         let unused = bulk.pace.between_chunks().chain(bulk.reserve.then_some("--reserve"));
-        warn_of_unused(context.console, unused, "when the items are changed in one transaction");
+        warn_of_unused(context.console, unused, "when the items are changed in a single transaction");
         // `--expect` is checked later, against the number of ids that name a row.
         let count = ids.len() as u64;
         check_count(count, flags.expect.map(|_| count), bulk.max_items, self.count_is_optional)?;
@@ -170,14 +170,14 @@ impl<'a> Change<'a> {
     }
 
     fn progress(&self, context: &mut Context<'_>) -> Progress {
-        context.console.progress(&format!("{}: looking at the items", self.action().name()), None)
+        context.console.progress(&format!("{}: checking items", self.action().name()), None)
     }
 
     /// Selects the members of the transaction's operation, and returns their number.
     async fn select(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
         if let Some(word) = self.chosen.malformed.first() {
-            return Err(Error::usage(format!("'{word}' is not an id"))
-                .hint("what is planned as one operation needs every id to be one"));
+            return Err(Error::usage(format!("'{word}' is not a valid id"))
+                .hint("all ids must be valid to plan them as one operation"));
         }
         if self.applies_now && self.action().changes_the_service() {
             // Fail before a plan is stored that could not be applied.
@@ -193,7 +193,7 @@ impl<'a> Change<'a> {
             check_count(count, self.flags.expect, self.bulk.max_items, self.count_is_optional)?;
         }
         if count == 0 && matches!(self.chosen.members, Members::Tails(..)) {
-            return Err(Error::conflict("none of the ids names a row that waits"));
+            return Err(Error::conflict("none of the ids matches a waiting row"));
         }
         Ok(count)
     }

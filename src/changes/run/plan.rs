@@ -18,7 +18,7 @@ use crate::store::record::bulk::{Plan, choose_canary, keep_judgement};
 use crate::store::{AuditedTx, Begun, Mode, Next, Unfinished};
 use crate::ui::Progress;
 
-pub(super) const RESERVED_LATER: &str = "its dead letters are held once it is approved and applied";
+pub(super) const RESERVED_LATER: &str = "the dead letters will be held once the plan is approved and applied";
 
 /// What the operator is asked to approve.
 #[derive(Default)]
@@ -38,7 +38,7 @@ impl StoredPlan {
         match begun {
             Begun::Planned(plan, proposal) => Ok(Self { plan, proposal }),
             Begun::NeedsApprover(refusal) => Err(refusal),
-            Begun::Done(_) | Begun::Left(_) => Err(Error::bug("a plan was not kept")),
+            Begun::Done(_) | Begun::Left(_) => Err(Error::bug("a plan was not saved")),
         }
     }
 }

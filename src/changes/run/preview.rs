@@ -63,12 +63,12 @@ impl Change<'_> {
         let operation = self.request.operation_id;
         let next = match awaits {
             true => format!(
-                "A second person, with another database role, has to approve it: {}",
+                "Someone with a different database role must approve it: {}",
                 command!("operation approve {operation}")
             ),
-            false => format!("Do it with {}", command!("operation apply {operation}")),
+            false => format!("Apply it with {}", command!("operation apply {operation}")),
         };
-        context.console.note(&format!("The plan is kept, and nothing of it is done yet. {next}"));
+        context.console.note(&format!("The plan was saved but not applied yet. {next}"));
     }
 
     /// Makes the whole change and rolls it back. A required approval is skipped, to show what would follow it.
@@ -134,7 +134,7 @@ impl Change<'_> {
         check_count(assessment.members, self.flags.expect, self.bulk.max_items, true)?;
         let cause = refusal.with_causes();
         context.console.note(&format!(
-            "this dry run is the read-only plan, which counts alone; making one failed: {cause}"
+            "this dry run shows only read-only counts, because creating the plan failed: {cause}"
         ));
         for hint in refusal.hints() {
             context.console.note(&format!("  hint: {hint}"));

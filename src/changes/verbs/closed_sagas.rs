@@ -39,9 +39,7 @@ impl ClosedSagas {
         }
         let definitions = match self.included {
             true => self.definitions.shown(),
-            false => {
-                self.definitions.known("which sagas have ended, for their messages must not run again")?
-            }
+            false => self.definitions.known("which sagas have ended (their messages must not run again)")?,
         };
         let sagas = closed_sagas::of_letters(tx, &definitions.value, &letters, self.included).await?;
         for item in planned {

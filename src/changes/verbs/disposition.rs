@@ -86,14 +86,11 @@ pub async fn find(
         };
         if let Some(letter) = item.facts.as_ref().map(|found| &found.letter) {
             if !seen.insert(letter.dead_letter_id) {
-                let message = format!("the dead letter {} is named twice", letter.dead_letter_id);
+                let message = format!("dead letter {} is specified twice", letter.dead_letter_id);
                 item.objections.push(Objection::new("duplicate", message));
             }
             if is_recovered(letter) && !recovered {
-                item.objections.push(Objection::new(
-                    "recovered",
-                    "it was recovered already, so there is nothing to decide",
-                ));
+                item.objections.push(Objection::new("recovered", "it has already been recovered"));
             }
         }
         planned.push(item);
@@ -114,7 +111,7 @@ async fn object_to_linked(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLe
         if back.get(&letter.dead_letter_id) == Some(&true) {
             let table = replay_table(letter).map_or("work table", WorkTable::name);
             let message = format!(
-                "its message is back in the {table} and runs from there; {} moves it back to the dead letters",
+                "its message is back in the {table} and will run from there; use {} to dead-letter it again",
                 command!("promote {}", letter.source_id)
             );
             item.objections.push(Objection::new("in-queue", message));
@@ -185,7 +182,7 @@ fn choose(id: Uuid, named: LetterMatches, recovery: RecoveryRules) -> Planned<Re
         let candidates = candidates.join(", ");
         return Planned::ambiguous(
             id,
-            format!("the message has several dead letters; give the id of one: {candidates}"),
+            format!("the message has several dead letters; specify one of: {candidates}"),
         );
     }
     let position = found.iter().position(|found| Some(found.letter.dead_letter_id) == open).unwrap_or(0);
@@ -242,7 +239,7 @@ pub(super) fn dead_letter_id<F>(item: &Planned<F>) -> Option<Uuid> {
 pub fn given_up(letter: &DeadLetter) -> Option<Objection> {
     let operator = letter.disposition == Disposition::MARK_PERMANENTLY_FAILED;
     (operator || letter.recovery_status == RecoveryStatus::GIVEN_UP).then(|| {
-        let who = if operator { "an operator gave it up" } else { "the service gave it up" };
+        let who = if operator { "it was given up by an operator" } else { "it was given up by the service" };
         Objection::unless(OVERRIDE_DISPOSITION, "given-up", who)
     })
 }

@@ -38,10 +38,10 @@ impl Verb for Erasing {
             let objection = match left {
                 None => Some(Objection::new(
                     "not-purged",
-                    "the stream was not purged; purge it first with `streams purge` of the library's own .NET tool",
+                    "the stream has not been purged; run `streams purge` in the library's .NET tool first",
                 )),
                 Some(Leftovers { dead_letters: 0, saved_rows: 0, .. }) => {
-                    Some(Objection::new("erased", "nothing is left of the stream"))
+                    Some(Objection::new("erased", "the stream has nothing left to erase"))
                 }
                 Some(_) => None,
             };

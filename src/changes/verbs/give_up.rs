@@ -44,9 +44,9 @@ impl Verb for GivingUp {
             if letter.recovery_status == RecoveryStatus::GIVEN_UP
                 && letter.disposition == Disposition::MARK_PERMANENTLY_FAILED
             {
-                item.objections.push(Objection::new("given-up", "it is given up already"));
+                item.objections.push(Objection::new("given-up", "it has already been given up"));
             }
-            item.effect = "given up: its message is never retried".to_owned();
+            item.effect = "given up; its message will not be retried".to_owned();
         }
         Ok(planned)
     }

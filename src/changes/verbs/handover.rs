@@ -117,7 +117,7 @@ fn open_letter<F: AsRef<ResolvedLetter>>(item: &Planned<F>) -> Option<Uuid> {
 
 fn already_back(letter: &DeadLetter) -> Objection {
     let table = replay_table(letter).map_or("work table", WorkTable::name);
-    let message = format!("the message is already back in the {table}; it would run twice");
+    let message = format!("the message is already back in the {table} and would run twice");
     Objection::new("already-back", message)
 }
 
@@ -134,7 +134,7 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
         }
         Rivalry::RecoveredSince => {
             let message =
-                format!("the message was recovered from a later dead letter, {id}, and would run twice");
+                format!("the message was recovered from a newer dead letter, {id}, and would run twice");
             Some(Objection::new("ran-since", message))
         }
     }
@@ -142,8 +142,7 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
 
 /// The objection for a message that has another, unreadable dead letter.
 pub fn unknown_rival(odd: &UnreadableLetter) -> Objection {
-    let message =
-        format!("the message has another dead letter, from which it may run as well: {}", odd.sentence());
+    let message = format!("the message may also run from another dead letter: {}", odd.sentence());
     Objection::new("unreadable", message)
 }
 
@@ -178,7 +177,8 @@ pub async fn check_deletion(tx: &mut ReadTx<'_>, planned: &mut [Planned<Resolved
         });
         item.objections.extend(needed.map(|other| {
             let message = format!(
-                "another dead letter of its message, {}, still needs it: it shows that the message ran; delete that one first",
+                "it shows that the message ran, which another dead letter ({}) still depends on; \
+                 delete that one first",
                 other.letter.dead_letter_id
             );
             Objection::new("still-needed", message)
@@ -221,7 +221,7 @@ async fn owners<F: AsRef<ResolvedLetter>>(
 fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
     found.at_most_once.as_ref().map(|schedule| {
         let message = format!(
-            "it is a message of the schedule {schedule}, which must run at most once; the service could run it again"
+            "it belongs to schedule {schedule} and must run at most once, but the service could run it again"
         );
         Objection::unless(BREAK_AT_MOST_ONCE, "at-most-once", message)
     })
@@ -238,33 +238,32 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Ve
         PolicyStep::End { policy } if by_service && policy.max_attempts == 0 => {}
         PolicyStep::End { .. } if by_service => {
             let retry = command!("dlq retry-by-service {id}");
-            sentences.push(format!("{retry} gives it new tries, if its error allows any"));
+            sentences.push(format!("{retry} resets its retries, if its error allows any"));
         }
-        PolicyStep::End { .. } => {
-            sentences.push(format!("{} puts it back all the same", command!("replay {id}")))
-        }
+        PolicyStep::End { .. } => sentences.push(format!("{} replays it anyway", command!("replay {id}"))),
         PolicyStep::Recover { .. } => {
             let lost = match SourceTable::from_wh_name(&letter.source_table) {
-                Some(_) if rules.follows_message => "its place in the stream",
+                Some(_) if rules.follows_message => "its position in the stream",
                 Some(SourceTable::Outbox) => {
-                    "scope, event flag, flags, envelope type, partition and its place in the stream"
+                    "scope, event flag, flags, envelope type, partition and stream position"
                 }
                 Some(SourceTable::Inbox | SourceTable::Broker) => {
-                    "scope, event flag, flags, handler name, partition and its place in the stream"
+                    "scope, event flag, flags, handler name, partition and stream position"
                 }
                 Some(SourceTable::Perspective) => "partition and priority",
-                None => "an unknown part of it",
+                None => "an unknown part of the message",
             };
             let keeps = match by_service {
                 true => String::new(),
-                false => format!("; {} keeps more", command!("replay {id}")),
+                false => format!("; {} preserves more", command!("replay {id}")),
             };
-            sentences.push(format!("the service's recovery loses {lost}{keeps}"));
+            sentences.push(format!("recovery by the service loses {lost}{keeps}"));
         }
     }
     if rules.follows_message && found.parked {
         sentences.push(format!(
-            "it was parked and comes back parked: it and the messages behind it wait until {}",
+            "it was parked and will be requeued as parked; it and the messages behind it will wait \
+             until you run {}",
             command!("unpark {}", letter.source_id)
         ));
     }
@@ -276,8 +275,9 @@ pub fn never_tried(rules: RecoveryRules, letter: &DeadLetter) -> Option<Objectio
     let reason = letter.failure_reason;
     let never = only_by_service(rules, letter) && policy(reason).max_attempts == 0;
     never.then(|| {
-        let message =
-            format!("the service never recovers a message that died of {reason}: it would hold it again");
+        let message = format!(
+            "the service never recovers messages that failed with {reason}, so it would hold this one again"
+        );
         Objection::new("never-recovered", message)
     })
 }

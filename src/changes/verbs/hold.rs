@@ -67,17 +67,18 @@ impl Verb for Holding {
             let letter = &found.letter;
             item.objections.extend(disposition::given_up(letter));
             if held(letter) && !reserved.contains(&letter.dead_letter_id) {
-                item.objections.push(Objection::new("held", "it is held already"));
+                item.objections.push(Objection::new("held", "it is already held"));
             }
             item.effect = match (self.options.until_deploy, stays_held) {
-                (false, _) => "held: the service leaves it alone until a person decides, also after a deploy",
-                (true, false) => "held until the next deploy; then the service recovers it by itself",
-                (true, true) => "held: the service leaves it alone, also after a deploy",
+                (false, _) => "held until an operator decides, even after a deploy",
+                (true, false) => "held until the next deploy, when the service recovers it automatically",
+                (true, true) => "held; the service will not recover it, even after a deploy",
             }
             .to_owned();
             if self.options.until_deploy && stays_held {
                 item.warnings.push(
-                    "a deploy of this service does not release held dead letters: this one stays held until a person or a canary campaign of the service releases it"
+                    "deploys of this service don't release held dead letters; it stays held until an \
+                     operator or one of the service's canary campaigns releases it"
                         .to_owned(),
                 );
             }

@@ -41,13 +41,13 @@ pub async fn importing(
     let ImportOptions { file: name, as_they_were, content } = recorded::options(parameters)?;
     if name == "-" && context.console.on_terminal() {
         return Err(Error::usage(
-            "this import was planned from standard input, and needs the same input again",
+            "this import was planned from standard input and needs the same input again",
         )
-        .hint("run the command again with `< FILE` behind it"));
+        .hint("run the command again with `< FILE`"));
     }
     let file = import_file::open(&name, context.console).map_err(|error| {
-        error.hint("put the file back where it was when the import was planned").hint(format!(
-            "or run {} again: dead letters that are there already stay as they are",
+        error.hint("move the file back to where it was when the import was planned").hint(format!(
+            "or run {} again; dead letters that already exist are left unchanged",
             command!("dlq import FILE")
         ))
     })?;
@@ -55,7 +55,7 @@ pub async fn importing(
     if content != lines.digest() {
         let what = import_file::display_name(&name);
         return Err(Error::conflict(format!(
-            "nothing was changed: {what} differs from the file that was planned"
+            "{what} differs from the file used for the plan; nothing was changed"
         )));
     }
     Ok(Importing { lines, name, as_they_were, rerun: RerunGuard::recorded(parameters), author })
@@ -107,25 +107,27 @@ impl Importing {
         };
         let mut objections = Vec::new();
         if SourceTable::from_wh_name(&arrival.source_table).is_none() {
-            let unknown = format!("its source table '{}' is not known", arrival.source_table);
+            let unknown = format!("unknown source table '{}'", arrival.source_table);
             objections.push(Objection::new("unknown-table", unknown));
         }
         match (arrival.there, arrival.same) {
-            (true, true) => objections.push(Objection::new("already-there", "the service has it already")),
+            (true, true) => {
+                objections.push(Objection::new("already-there", "it already exists in the service"))
+            }
             (true, false) => objections.push(Objection::new(
                 "differs",
-                "the service has a different dead letter with this id, and keeps it",
+                "the service already has a different dead letter with this id, which is kept",
             )),
             _ => {}
         }
         let mut warnings = Vec::new();
         let effect = match (arrival.open, self.as_they_were) {
-            (true, false) => "added, held",
+            (true, false) => "added and held",
             (true, true) => {
-                warnings.push("the service may recover it by itself at once".to_owned());
-                "added as it was"
+                warnings.push("the service may recover it immediately".to_owned());
+                "added unchanged"
             }
-            (false, _) => "added as it was: recovered or given up",
+            (false, _) => "added unchanged (recovered or given up)",
         };
         Planned {
             named: id,
@@ -199,7 +201,9 @@ impl Verb for Importing {
             }
             Outcome {
                 code: Some("already-there".to_owned()),
-                message: "it was added by somebody else meanwhile, or the broker's message has a dead letter already".to_owned(),
+                message:
+                    "someone else added it in the meantime, or the broker message already has a dead letter"
+                        .to_owned(),
                 ..moved(item)
             }
         };

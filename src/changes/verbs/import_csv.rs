@@ -24,7 +24,7 @@ impl CsvColumns {
     /// Reads up to the heading, and fails if there is none. The columns are validated later, for each dead letter.
     pub(super) fn find<R: BufRead>(records: &mut Records<R>, known: &[ColumnName]) -> Result<Self> {
         let heading = Heading::find(records, &["dead_letter_id"])
-            .map_err(|error| error.hint("an import takes what `dlq export` wrote, as ndjson or csv"))?;
+            .map_err(|error| error.hint("import expects the ndjson or csv output of `dlq export`"))?;
         let of = |name: &String| {
             let column = known.iter().find(|column| same_name(&column.name, name)).cloned();
             column.unwrap_or_else(|| ColumnName { name: name.clone(), ..ColumnName::default() })
@@ -39,9 +39,9 @@ impl CsvColumns {
         let mut line: BTreeMap<&str, Box<RawValue>> = BTreeMap::new();
         for (column, field) in self.columns.iter().zip(fields) {
             let value = RawValue::from_string(self.value(column, field))
-                .map_err(|_| LineError::with(&column.name, "it is no JSON"))?;
+                .map_err(|_| LineError::with(&column.name, "invalid JSON"))?;
             if line.insert(&column.name, value).is_some() {
-                return Err(LineError::with(&column.name, "the heading has it twice"));
+                return Err(LineError::with(&column.name, "appears twice in the header"));
             }
         }
         serde_json::to_string(&line).map(Some).map_err(|error| error.to_string().into())

@@ -203,8 +203,8 @@ impl ImportFile {
             Some(b'{') | None => None,
             Some(b'[') => {
                 let whole =
-                    Error::usage(format!("{name} is one JSON list, and an import reads one object a line"));
-                return Err(whole.hint("write it as lines with `jq -c '.[]'`"));
+                    Error::usage(format!("{name} is a JSON array, but import expects one object per line"));
+                return Err(whole.hint("convert it with `jq -c '.[]'`"));
             }
             Some(_) => Some(CsvColumns::find(&mut records, &known)?),
         };
@@ -246,7 +246,7 @@ impl ImportFile {
         for pair in places.windows(2).filter(|pair| pair[0].id == pair[1].id) {
             wrong.add(
                 pair[1].line,
-                format!("dead letter {} is in line {} already", pair[0].id, pair[0].line).into(),
+                format!("dead letter {} already appears on line {}", pair[0].id, pair[0].line).into(),
             );
         }
         wrong.refuse(name)?;
@@ -260,7 +260,7 @@ impl ImportFile {
 
     /// Reads the line of a dead letter as JSON. Fails if it is no longer what the scan found.
     fn line(&self, id: Uuid) -> Result<String> {
-        let changed = || Error::new(ExitStatus::Failed, "the file changed while it was read");
+        let changed = || Error::new(ExitStatus::Failed, "the file changed while it was being read");
         let &LinePosition { start, length, checksum: scanned, .. } = self.place(id).ok_or_else(changed)?;
         let mut bytes = vec![0; length];
         let mut file = self.file.borrow_mut();
@@ -305,7 +305,7 @@ impl ImportFile {
 /// Builds the error for a line whose columns do not match the table.
 fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
     Error::schema(format!("{name}, line {line}: {}; nothing was changed", abbreviate(why)))
-        .hint("an import goes into a service of the export's era or a later one")
+        .hint("the service's Whizbang schema must be at least as new as the one the export came from")
 }
 
 /// Validates a line and returns its dead letter id.
@@ -314,12 +314,12 @@ fn column_mismatch(name: &str, line: u64, why: &str) -> Error {
 fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, String> {
     let fields: BTreeMap<String, &RawValue> = match serde_json::from_str(line) {
         Ok(fields) => fields,
-        Err(error) => return Ok(Err(format!("it is no JSON object: {error}").into())),
+        Err(error) => return Ok(Err(format!("not a JSON object: {error}").into())),
     };
     // Optional columns that the service has added since the export may be missing.
     if let Some(missing) = columns.iter().find(|column| column.required && !fields.contains_key(&column.name))
     {
-        return Err(format!("it has no column {}", missing.name));
+        return Err(format!("missing column {}", missing.name));
     }
     if let Some(unknown) = fields.keys().find(|name| !columns.iter().any(|column| column.name == **name)) {
         return Err(format!("the table has no column {unknown}"));
@@ -328,7 +328,7 @@ fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, 
         let Some(value) = fields.get(&column.name).map(|value| value.get()) else { continue };
         if value == "null" {
             if column.required {
-                return Ok(Err(LineError::with(&column.name, "it is null")));
+                return Ok(Err(LineError::with(&column.name, "must not be null")));
             }
         } else if column.is_time {
             let time: String = serde_json::from_str(value).unwrap_or_else(|_| value.to_owned());
@@ -338,5 +338,6 @@ fn id_of(line: &str, columns: &[ColumnName]) -> Result<Result<Uuid, LineError>, 
         }
     }
     let id = fields.get("dead_letter_id").map_or("", |id| id.get());
-    Ok(serde_json::from_str(id).map_err(|_| LineError::with("dead_letter_id", format!("{id} is not an id"))))
+    Ok(serde_json::from_str(id)
+        .map_err(|_| LineError::with("dead_letter_id", format!("{id} is not a valid id"))))
 }

@@ -42,10 +42,12 @@ impl Verb for Noting {
         let mut planned = disposition::find(tx, ids, true).await?;
         handover::warn(tx, &mut planned).await?;
         for item in &mut planned {
-            item.effect = "the note is added".to_owned();
+            item.effect = "note added".to_owned();
             if item.facts.as_ref().is_some_and(|found| found.letter.recovered_at.is_some()) {
-                item.warnings
-                    .push("it was recovered: after a while the service deletes it, with the note".to_owned());
+                item.warnings.push(
+                    "it has been recovered, so the service will eventually delete it along with the note"
+                        .to_owned(),
+                );
             }
         }
         Ok(planned)

@@ -31,13 +31,13 @@ pub async fn warn(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) 
         };
         let warnings = others.filter(comes_back).map(|other| {
             format!(
-                "the service {} put the message back from its other dead letter {}",
+                "the service {} requeue the message from its other dead letter {}",
                 other.next(recovery).certainty(),
                 other.dead_letter_id
             )
         });
         let odd = known.unreadable.iter().map(|odd| {
-            format!("the service may put the message back from its other dead letter {}", odd.sentence())
+            format!("the service may requeue the message from its other dead letter {}", odd.sentence())
         });
         item.warnings.extend(warnings.chain(odd));
     }

@@ -30,7 +30,7 @@ pub struct ParkOptions {
 
 impl ParkOptions {
     pub fn moment(self) -> Result<Moment> {
-        Moment::new("--until of the plan", self.until.filter(|until| until != FOR_EVER), work::PLAN_ANEW)
+        Moment::new("the plan's --until", self.until.filter(|until| until != FOR_EVER), work::PLAN_ANEW)
     }
 }
 
@@ -93,11 +93,11 @@ impl Verb for Parking {
         for item in &mut planned {
             let Some(row) = item.facts.as_ref() else { continue };
             item.effect = match until {
-                Instant::Infinity => "parked: it does not run until it is unparked".to_owned(),
+                Instant::Infinity => "parked; it will not run until it is unparked".to_owned(),
                 time => format!("parked until {}", time.rfc3339()),
             };
             if row.parked() && until == Instant::Infinity {
-                item.objections.push(Objection::new("parked", "it is parked already"));
+                item.objections.push(Objection::new("parked", "it is already parked"));
             }
             // Parking until a time can make a row run sooner: it may be scheduled for later, or be under a lease.
             let kept = row.instance_id.is_some() || row.scheduled_for.is_some_and(|time| until < time);
@@ -109,7 +109,7 @@ impl Verb for Parking {
             item.warnings.extend(self.lines.freezes(row));
             if let Some(fate) = cap::fate_while_parked(row, tx.capabilities()) {
                 let promote = work::instead("promote", row.message_id, self.guards.table());
-                let message = format!("{fate}; {promote} holds it as a dead letter instead");
+                let message = format!("{fate}; use {promote} to hold it as a dead letter instead");
                 item.objections.push(Objection::unless(cap::RESET, "past-cap", message));
             } else if until != Instant::Infinity
                 && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)

@@ -101,7 +101,7 @@ impl Promoting {
         let fate = match self.options.fate {
             Fate::Hold => "held",
             Fate::GiveUp => "given up",
-            Fate::Service => "left to the service's recovery",
+            Fate::Service => "left for the service to recover",
         };
         format!(
             "{fate} as {}, generation {}; {}",
@@ -152,17 +152,20 @@ impl Promoting {
 async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
     let hint = match promotion::library_version(tx).await? {
         Some(version) => {
-            format!("give `--generation whizbang/{version}`, unless the service names its builds itself")
+            format!("use `--generation whizbang/{version}`, unless the service uses its own build names")
         }
         None => format!(
-            "give `--generation whizbang/VERSION`, unless the service names its builds itself; `SELECT library_version FROM {}.wh_schema_versions ORDER BY id DESC LIMIT 1` shows the version",
+            "use `--generation whizbang/VERSION`, unless the service uses its own build names; \
+             `SELECT library_version FROM {}.wh_schema_versions ORDER BY id DESC LIMIT 1` shows the \
+             version",
             quoted(&tx.capabilities().service)
         ),
     };
-    Ok(Error::usage("no dead letter tells yet which generation the service writes").hint(hint))
+    Ok(Error::usage("can't determine the service's generation, because no dead letter shows it yet")
+        .hint(hint))
 }
 
-const OVERTAKEN: &str = "if it is put back after those behind it have run, it runs out of order";
+const OVERTAKEN: &str = "it will run out of order if it is replayed after the messages behind it have run";
 
 /// Warns if the row is delayed in a way that a replay would not restore.
 ///
@@ -173,12 +176,12 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
     let what = match row.scheduled_for {
         _ if row.coalesce_group.is_some() => work::coalesces(row)?,
         Some(Instant::Infinity) => "it is parked".to_owned(),
-        Some(time) if planned => format!("it waits until {}", time.rfc3339()),
+        Some(time) if planned => format!("it is scheduled for {}", time.rfc3339()),
         _ => return None,
     };
     Some(match row.at_most_once {
-        Some(_) => format!("{what}; it must run at most once, and a replay asks for `--break-at-most-once`"),
-        None => format!("{what}; put back by a replay it could run at once"),
+        Some(_) => format!("{what}; it must run at most once, so a replay needs `--break-at-most-once`"),
+        None => format!("{what}; after a replay it could run immediately"),
     })
 }
 
@@ -189,8 +192,8 @@ fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str
         return None;
     }
     match (row.stream_id.filter(|stream| !stream.is_nil()), row.event_id) {
-        (None, _) => Some("its stream's id is missing or all zero"),
-        (_, None) => Some("it names no event"),
+        (None, _) => Some("its stream id is missing or all zeros"),
+        (_, None) => Some("it has no event id"),
         (_, Some(event)) => gone.contains(&event).then_some("its event is not in the event store"),
     }
 }
@@ -262,7 +265,7 @@ impl Verb for Promoting {
             let earlier = earlier.remove(&row.message_id).unwrap_or_default();
             for odd in &earlier.unreadable {
                 item.warnings.push(format!(
-                    "it is not known whether the service puts it back from its earlier dead letter {}",
+                    "can't tell whether the service will requeue it from its earlier dead letter {}",
                     odd.sentence()
                 ));
             }
@@ -270,7 +273,8 @@ impl Verb for Promoting {
                 let letter = found.letter.dead_letter_id;
                 let will = found.letter.next(recovery).certainty();
                 item.warnings.push(format!(
-                    "the service {will} put it back from its earlier dead letter {letter}, unless {} keeps that one too",
+                    "the service {will} requeue it from its earlier dead letter {letter}, unless you \
+                     also hold that one with {}",
                     command!("dlq hold {letter}")
                 ));
             }
@@ -278,27 +282,29 @@ impl Verb for Promoting {
                 item.objections.push(Objection::new(
                     "state-missing",
                     format!(
-                        "its row in wh_inbox_state is missing: the service's function would destroy the message; {} gives it one first",
+                        "its wh_inbox_state row is missing, so the service's function would destroy \
+                         the message; run {} first to create the row",
                         work::instead("retry", row.message_id, self.guards.table())
                     ),
                 ));
             }
             if item.objections.iter().any(|objection| objection.code == "leased") {
                 item.warnings
-                    .push("it may be handled nevertheless, and a replay would then do it twice".to_owned());
+                    .push("it may still be handled, in which case a replay would run it twice".to_owned());
             }
             if self.options.fate == Fate::Service {
                 item.objections.extend(work::at_most_once(row));
             }
             if recovery.follows_message && self.options.fate == Fate::Service {
                 let parked = row.scheduled_for == Some(Instant::Infinity);
-                item.warnings
-                    .extend(parked.then(|| "it is parked, and the service puts it back parked".to_owned()));
+                item.warnings.extend(
+                    parked.then(|| "it is parked, and the service will requeue it as parked".to_owned()),
+                );
             } else {
                 item.warnings.extend(lost_delay_warning(row, tx.now()));
             }
             if let Some(why) = why_unreplayable(row, &gone) {
-                item.warnings.push(format!("once promoted it cannot be replayed: {why}"));
+                item.warnings.push(format!("it can't be replayed after it is promoted: {why}"));
             }
         }
         Ok(planned)
@@ -386,10 +392,10 @@ impl Promoting {
         if settled.len() != ids.len() {
             return Err(Error::new(
                 ExitStatus::Failed,
-                format!("not every new dead letter could be settled; {}", tx.lost()),
+                format!("could not set the status of every new dead letter; {}", tx.lost()),
             )
             .hint(format!(
-                "run {}: the service's functions are not what this command expects",
+                "the service's functions don't behave as this command expects; run {}",
                 command!("doctor")
             )));
         }
@@ -418,8 +424,8 @@ impl Promoting {
             let recoveries = left.and_then(|left| left["recovery_attempts"].as_i64()).unwrap_or_default();
             let step = next_step(reason, i32::try_from(recoveries).unwrap_or(i32::MAX));
             let when = match step {
-                PolicyStep::Recover { .. } => "it is due at once",
-                PolicyStep::End { .. } => "at its next scan, ten minutes away at most",
+                PolicyStep::Recover { .. } => "due immediately",
+                PolicyStep::End { .. } => "at its next scan, within 10 minutes",
             };
             message.push_str(&format!("; {}, {when}", step.sentence(reason)));
         }

@@ -61,12 +61,11 @@ impl Verb for Purging {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
             if events.get(&letter.dead_letter_id).is_some_and(|event| progress.is_partial(*event)) {
-                let lost =
-                    "its collective event was partly applied, and the service deletes that progress with it";
-                item.warnings.push(format!("{lost}; `dlq restore` brings both back"));
+                let lost = "its collective event was partly applied, and the service deletes that progress along with it";
+                item.warnings.push(format!("{lost}; `dlq restore` restores both"));
             }
             if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
-                let message = format!("it is {}, neither recovered nor given up", letter.recovery_status);
+                let message = format!("it is {}, not recovered or given up", letter.recovery_status);
                 item.objections.push(Objection::new("unfinished", message));
             }
             item.effect = format!("deleted ({})", letter.recovery_status);
@@ -98,11 +97,7 @@ impl Verb for Purging {
             Outcome {
                 result: ItemResult::Skipped,
                 code: Some("odd-body".to_owned()),
-                ..done(
-                    item,
-                    "its envelope is a JSON null, which `dlq restore` could not bring back",
-                    Value::Null,
-                )
+                ..done(item, "its envelope is a JSON null, which `dlq restore` can't restore", Value::Null)
             }
         };
         Ok(items.iter().map(|(_, item)| outcome(item)).collect())

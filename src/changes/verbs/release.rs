@@ -63,16 +63,16 @@ impl Verb for Releasing {
             let Some(row) = item.facts.as_ref() else { continue };
             let Some(holder) = row.instance_id else {
                 item.objections.extend(work::state_missing(row, self.guards.table()));
-                item.objections.push(Objection::new("no-lease", "nobody holds a lease on it"));
+                item.objections.push(Objection::new("no-lease", "it is not leased"));
                 continue;
             };
             let alive = item.objections.iter().any(|objection| objection.code == "leased");
             let why = match row.lease_expiry {
-                _ if alive => "is alive".to_owned(),
-                Some(expiry) if expiry < now => format!("ran out {}", expiry.relative_to(now)),
-                _ => "is gone".to_owned(),
+                _ if alive => "instance is running".to_owned(),
+                Some(expiry) if expiry < now => format!("expired {}", expiry.relative_to(now)),
+                _ => "instance is gone".to_owned(),
             };
-            item.effect = format!("the lease of instance {holder}, which {why}, is cleared");
+            item.effect = format!("lease of instance {holder} cleared ({why})");
             item.objections.extend(work::at_most_once(row));
             item.warnings.extend(work::coalesces(row));
             let later = row.scheduled_for.filter(|time| *time > now);
@@ -80,7 +80,7 @@ impl Verb for Releasing {
             if let Some(time) = later {
                 item.warnings.push(match time {
                     Instant::Infinity => "it stays parked".to_owned(),
-                    time => format!("it still waits until {}", time.rfc3339()),
+                    time => format!("it is still scheduled for {}", time.rfc3339()),
                 });
             }
             if row.is_at_cap(DEFAULT_MAX_ATTEMPTS) {

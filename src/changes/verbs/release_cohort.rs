@@ -61,11 +61,10 @@ impl Verb for Releasing {
             let of_cohort = letter.error_fingerprint.as_deref() == Some(self.options.fingerprint.as_str());
             if letter.recovery_status != RecoveryStatus::HELD || !of_cohort {
                 item.objections
-                    .push(Objection::new("not-held", "the service does not hold it for this error any more"));
+                    .push(Objection::new("not-held", "the service no longer holds it for this error"));
             }
-            item.effect = format!(
-                "released: the service puts it back by itself within {over}, with its tries counted anew"
-            );
+            item.effect =
+                format!("released; the service will requeue it within {over} and reset its retry count");
         }
         self.handover.check(tx, &mut planned).await?;
         handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, true);
@@ -76,7 +75,8 @@ impl Verb for Releasing {
         if planned.iter().all(|item| item.ready(overrides)) {
             return;
         }
-        let whole = "the service releases all that it holds for an error or none, and some of them cannot go";
+        let whole = "the service can only release all dead letters held for an error at once, and some of them \
+         can't be released";
         for item in planned.iter_mut().filter(|item| item.ready(overrides)) {
             item.objections.push(Objection::new("whole-cohort", whole));
         }

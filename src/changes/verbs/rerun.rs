@@ -42,7 +42,8 @@ pub async fn check_dead_letters<F>(
         let Some((later, why)) = order.get(&letter) else { continue };
         item.objections.extend(out_of_order(*later, why, route));
         if *later == LaterRan::Unknown && route == Route::InPlace {
-            item.warnings.push(format!("can't tell whether later messages of its stream have run: {why}"));
+            item.warnings
+                .push(format!("can't tell whether newer messages in its stream have already run: {why}"));
         }
     }
     Ok(evidence)

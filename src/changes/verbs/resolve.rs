@@ -34,7 +34,7 @@ impl Resolving {
             }
         };
         match named.as_slice() {
-            [] => Planned::unknown(id, "no finding is about this id"),
+            [] => Planned::unknown(id, "no finding matches this id"),
             [finding] => Self::judge(id, finding),
             several => {
                 let candidates: Vec<String> = several
@@ -43,10 +43,8 @@ impl Resolving {
                         format!("{} ({}, {})", finding.finding_id, finding.invariant, finding.state)
                     })
                     .collect();
-                let message = format!(
-                    "several findings are about this id; give the id of one: {}",
-                    candidates.join(", ")
-                );
+                let message =
+                    format!("several findings match this id; specify one of: {}", candidates.join(", "));
                 Planned::ambiguous(id, message)
             }
         }
@@ -56,13 +54,15 @@ impl Resolving {
         let mut objections = Vec::new();
         match finding.state.as_str() {
             "open" => {}
-            "resolved" => objections.push(Objection::new("resolved", "it is settled already")),
-            _ => objections
-                .push(Objection::new("closed", "it is closed already: the last check did not find it again")),
+            "resolved" => objections.push(Objection::new("resolved", "it is already resolved")),
+            _ => objections.push(Objection::new(
+                "closed",
+                "it is already closed, because the last check no longer found it",
+            )),
         }
         let mut warnings = Vec::new();
         if finding.needs_approval {
-            warnings.push("money is at risk, so a second person has to approve this".to_owned());
+            warnings.push("this needs approval because money is at risk".to_owned());
         }
         Planned {
             named: id,
@@ -74,10 +74,7 @@ impl Resolving {
             }),
             objections,
             warnings,
-            effect: format!(
-                "settled: {} of {} opens again only if it changes",
-                finding.key, finding.invariant
-            ),
+            effect: format!("resolved; {} for {} reopens only if it changes", finding.key, finding.invariant),
             facts: Some(finding.clone()),
         }
     }
@@ -114,7 +111,7 @@ impl Verb for Resolving {
                 && let Some(first) = seen.insert(finding.finding_id, *id)
             {
                 item.objections
-                    .push(Objection::new("duplicate", format!("{first} is about the same finding")));
+                    .push(Objection::new("duplicate", format!("{first} refers to the same finding")));
             }
             item
         };

@@ -36,7 +36,7 @@ impl Verb for Restoring {
         let mut purged = purges::purged(tx, self.purge, ids).await?;
         let pruned = retention::pruned(tx, self.purge).await?;
         let unknown =
-            |id| Planned::unknown(id, format!("the operation {} deleted no such dead letter", self.purge));
+            |id| Planned::unknown(id, format!("operation {} did not delete this dead letter", self.purge));
         let plan = |&id: &Uuid| purged.remove(&id).map_or_else(|| unknown(id), |purged| plan(purged, pruned));
         let mut planned: Vec<Planned<Purged>> = ids.iter().map(plan).collect();
         rerun::refuse_purged(tx, &mut planned).await?;
@@ -65,20 +65,21 @@ impl Verb for Restoring {
 fn plan(purged: Purged, pruned: Option<Pruned>) -> Planned<Purged> {
     let (mut objections, mut warnings) = (Vec::new(), Vec::new());
     if purged.there {
-        objections.push(Objection::new("present", "the service has a dead letter with this id"));
+        objections.push(Objection::new("present", "the service already has a dead letter with this id"));
     }
     if !purged.kept {
         let when = pruned.map(|pruned| format!(": it was {pruned}")).unwrap_or_default();
-        objections.push(Objection::new("pruned", format!("the record no longer has its row{when}")));
+        objections
+            .push(Objection::new("pruned", format!("its saved row is no longer in the audit log{when}")));
     }
     if !purged.fields.is_empty() {
         let fields = purged.fields.join(", ");
-        let message = format!("the table has lost columns that the record has: {fields}");
+        let message = format!("the saved row has columns that the table no longer has: {fields}");
         objections.push(Objection::new("columns", message));
     }
     warnings.extend(purged.side_effects.as_ref().and_then(side_effects::not_undone));
     if purged.recovered {
-        warnings.push("it was recovered: the service deletes it again after a while".to_owned());
+        warnings.push("it has been recovered, so the service will eventually delete it again".to_owned());
     }
     Planned {
         named: purged.dead_letter_id,

@@ -27,7 +27,7 @@ pub struct RetryOptions {
 
 impl RetryOptions {
     pub fn moment(self) -> Result<Moment> {
-        Moment::new("--at of the plan", self.at, work::PLAN_ANEW)
+        Moment::new("the plan's --at", self.at, work::PLAN_ANEW)
     }
 }
 
@@ -94,7 +94,7 @@ impl Verb for Retrying {
                 None => "can run now".to_owned(),
             };
             if row.state_missing {
-                item.effect.push_str("; gets the row in wh_inbox_state that it lacked");
+                item.effect.push_str("; its missing wh_inbox_state row is created");
             }
             self.lines.expect(row, at.is_none());
             item.objections.extend(work::at_most_once(row));

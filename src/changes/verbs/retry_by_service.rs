@@ -58,17 +58,18 @@ impl Verb for Retrying {
             item.effect = match at {
                 None if policy(reason).max_attempts == 0 => {
                     format!(
-                        "due now, but the service gives it up again: it never recovers a message that died of {reason}"
+                        "due now, but the service will give it up again because it never recovers \
+                         messages that failed with {reason}"
                     )
                 }
-                Some(at) => format!("the service recovers it at its first scan after {}", at.rfc3339()),
+                Some(at) => format!("the service will recover it at its first scan after {}", at.rfc3339()),
                 None if live == 0 => {
-                    "due now, but no instance of the service is alive: it waits until one starts".to_owned()
+                    "due now, but it will wait until an instance of the service is running".to_owned()
                 }
                 None => format!("due now; {}", Notified::Everyone(live).phrase()),
             };
             if letter.recovery_status == RecoveryStatus::RECOVERING {
-                item.warnings.push("the service began to recover it before and did not finish".to_owned());
+                item.warnings.push("the service started to recover it earlier but did not finish".to_owned());
             }
         }
         self.handover.check(tx, &mut planned).await?;

@@ -53,9 +53,9 @@ impl Verb for Sweeping {
                 item.objections.push(self.left_alone(letter));
             } else if letter.disposition == Disposition::MARK_PERMANENTLY_FAILED {
                 // The sweep would make it pending, but the service would still skip it (facts §6.8).
-                item.objections.push(Objection::new("given-up", "an operator gave it up"));
+                item.objections.push(Objection::new("given-up", "it was given up by an operator"));
             }
-            item.effect = "due now: the service recovers it by itself".to_owned();
+            item.effect = "due now; the service will recover it automatically".to_owned();
         }
         self.handover.check(tx, &mut planned).await?;
         handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);
@@ -82,13 +82,13 @@ impl Sweeping {
     /// Why the service's sweep would not take a dead letter.
     fn left_alone(&self, letter: &DeadLetter) -> Objection {
         if letter.recovery_status == RecoveryStatus::GIVEN_UP {
-            return Objection::new("given-up", "it is given up, and a sweep leaves such dead letters alone");
+            return Objection::new("given-up", "a sweep skips dead letters that were given up");
         }
         if letter.disposition == Disposition::HOLD_INDEFINITELY
             || letter.recovery_status == RecoveryStatus::HELD
         {
-            return Objection::new("held", "it is held, and a sweep leaves such dead letters alone");
+            return Objection::new("held", "a sweep skips held dead letters");
         }
-        Objection::new("swept", format!("it was swept for the generation {} before", self.options.generation))
+        Objection::new("swept", format!("it was already swept for generation {}", self.options.generation))
     }
 }

@@ -54,9 +54,9 @@ impl Verb for Unholding {
             let letter = &found.letter;
             item.objections.extend(disposition::given_up(letter));
             let not_held = match letter.next(recovery) {
-                Next::Service(_) => Some("it is not held: the service recovers it by itself"),
+                Next::Service(_) => Some("it is not held; the service will recover it automatically"),
                 Next::Interrupted => {
-                    Some("it is not held: the service began to recover it and did not finish")
+                    Some("it is not held; the service started to recover it but did not finish")
                 }
                 _ => None,
             };
@@ -65,12 +65,15 @@ impl Verb for Unholding {
                 matches!(next_step(letter.failure_reason, letter.recovery_attempts), PolicyStep::End { .. });
             item.effect = match next_at {
                 None if ends => {
-                    "no longer held; the service gives it up at its next scan, for it has no try left"
+                    "no longer held, but it has no retries left; the service will give it up at its next scan"
                         .to_owned()
                 }
-                None => "due now: the service recovers it at its next scan, within 10 minutes".to_owned(),
+                None => "due now; the service will recover it at its next scan, within 10 minutes".to_owned(),
                 Some(time) => {
-                    format!("the service recovers it after {}, as before the hold", time.rfc3339())
+                    format!(
+                        "the service will recover it after {}, as scheduled before the hold",
+                        time.rfc3339()
+                    )
                 }
             };
             item

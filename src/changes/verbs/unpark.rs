@@ -56,7 +56,7 @@ fn back(row: &WorkRow, ours: Option<&Park>, now: Instant) -> Option<RestoredSche
         Some(park) if park.scheduled_before != Some(Instant::Infinity) => {
             let scheduled_for = park.scheduled_before;
             let schedule = match scheduled_for {
-                Some(time) if time > now => format!("waits until {} again", time.rfc3339()),
+                Some(time) if time > now => format!("rescheduled for {}", time.rfc3339()),
                 _ => "can run now".to_owned(),
             };
             Some(RestoredSchedule {
@@ -121,7 +121,7 @@ impl Verb for Unparking {
                 None => item.objections.push(Objection::new(
                     "not-parked",
                     format!(
-                        "it is not parked; {} lets a message run now that waits for its next try",
+                        "it is not parked; if it is waiting for a retry, use {} to run it now",
                         work::instead("retry", row.message_id, self.guards.table())
                     ),
                 )),

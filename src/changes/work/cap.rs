@@ -17,15 +17,15 @@ pub const RESET: &str = "--reset-attempts";
 #[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
 #[command(next_help_heading = "Guards")]
 pub struct CapFlags {
-    /// Start counting attempts from zero
+    /// Reset the attempt count to zero
     #[arg(long, conflicts_with = "keep_attempts")]
     #[serde(default)]
     pub reset_attempts: bool,
-    /// Keep the count, even if the service then moves the message to the dead letters without running it
+    /// Keep the attempt count, even if the service then dead-letters the message without running it
     #[arg(long)]
     #[serde(default)]
     pub keep_attempts: bool,
-    /// How many attempts the service makes
+    /// Maximum number of attempts the service makes
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
     pub max_attempts: i32,
 }
@@ -45,7 +45,7 @@ impl CapFlags {
         if self.keep_attempts {
             item.warnings.push(fate);
         } else {
-            let message = format!("{fate}; --keep-attempts lets that happen");
+            let message = format!("{fate}; use --keep-attempts to allow this");
             item.objections.push(Objection::unless(RESET, "at-cap", message));
         }
     }
@@ -55,7 +55,7 @@ impl CapFlags {
 pub fn fate(row: &WorkRow, cap: i32) -> String {
     let what = if row.failures.is_some() { "failures" } else { "attempts" };
     format!(
-        "it has used {} of {cap} {what}: the service moves it to the dead letters without running it",
+        "it has used {} of {cap} {what}, so the service will dead-letter it without running it",
         row.tries()
     )
 }

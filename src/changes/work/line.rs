@@ -76,7 +76,7 @@ impl Lines {
         }
         let stream = match row.table {
             WorkTable::Inbox => {
-                return Some("nothing waits behind an inbox row: its stream goes on without it".to_owned());
+                return Some("an inbox row doesn't block its stream, which continues without it".to_owned());
             }
             WorkTable::Outbox => "its stream",
             WorkTable::Perspective => "this projection of its stream",
@@ -84,10 +84,10 @@ impl Lines {
         match self.of(row, &BTreeSet::new()) {
             Some(RowsBehind { rows: 0, .. }) => None,
             Some(RowsBehind { rows, .. }) => {
-                Some(format!("freezes {stream}: {} behind it as long as it does", waiting(rows)))
+                Some(format!("blocks {stream}: {} behind it until it runs", waiting(rows)))
             }
             None => Some(format!(
-                "freezes {stream}: what is behind it waits as long as it does (rows were not counted)"
+                "blocks {stream}: any rows behind it wait until it runs (rows were not counted)"
             )),
         }
     }
@@ -95,14 +95,14 @@ impl Lines {
     /// Describes what happens to the followers once this row and those in `away` are gone.
     pub fn frees(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> String {
         if !self.stands_in_line(row) {
-            return "nothing waits behind it".to_owned();
+            return "nothing is waiting behind it".to_owned();
         }
         match self.of(row, away) {
-            None => "frees what waits for it alone (rows behind it were not counted)".to_owned(),
-            Some(RowsBehind { rows: 0, .. }) => "nothing waits behind it".to_owned(),
+            None => "unblocks any rows waiting only for it (rows were not counted)".to_owned(),
+            Some(RowsBehind { rows: 0, .. }) => "nothing is waiting behind it".to_owned(),
             Some(RowsBehind { blocks: false, .. }) => "it blocks none of the rows behind it".to_owned(),
             Some(RowsBehind { rows, freed, .. }) if rows == freed => {
-                format!("frees the {} behind it", count(freed))
+                format!("unblocks the {} behind it", count(freed))
             }
             Some(RowsBehind { rows, freed: 0, rest, .. }) => {
                 format!("the {} behind it {}", count(rows), not_freed(rows, rest))
@@ -110,7 +110,11 @@ impl Lines {
             Some(RowsBehind { rows, freed, rest, .. }) => {
                 let left = rows - freed;
                 let others = if left == 1 { "the other one" } else { "the others" };
-                format!("frees {freed} of the {} behind it; {others} {}", count(rows), not_freed(left, rest))
+                format!(
+                    "unblocks {freed} of the {} behind it; {others} {}",
+                    count(rows),
+                    not_freed(left, rest)
+                )
             }
         }
     }
@@ -158,13 +162,10 @@ impl Lines {
             return None;
         }
         match self.of(row, claimable) {
-            None => Some(
-                "it may still wait for earlier rows of its stream that block (they were not looked for)"
-                    .to_owned(),
-            ),
+            None => Some("it may still be blocked by earlier rows in its stream (not checked)".to_owned()),
             Some(RowsBehind { blockers: 0, .. }) => None,
             Some(RowsBehind { blockers, .. }) => {
-                Some(format!("still blocked by {} before it in its stream", count(blockers)))
+                Some(format!("still blocked by {} ahead of it in its stream", count(blockers)))
             }
         }
     }
@@ -189,7 +190,7 @@ fn not_freed(left: u64, rest: Option<RemainingRows>) -> String {
         Some(time) => format!(" until {}", time.rfc3339()),
         None => String::new(),
     };
-    let several = if rows == 1 { String::new() } else { format!("{rows} rows, first ") };
+    let several = if rows == 1 { String::new() } else { format!("{rows} rows, starting with ") };
     format!("{wait} {several}{first}{until}")
 }
 

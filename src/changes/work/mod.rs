@@ -37,9 +37,9 @@ use crate::store::service::{instances, other_ids};
 use crate::store::{AuditedTx, Decoded, ReadTx};
 
 /// The hint for a time in the past.
-pub const RETRY_NOW: &str = "`retry` without a time lets a message run now";
+pub const RETRY_NOW: &str = "to run a message now, use `retry` without a time";
 /// The hint for a plan whose time passed before it was applied.
-pub const PLAN_ANEW: &str = "cancel the operation, and plan it anew";
+pub const PLAN_ANEW: &str = "cancel the operation and plan it again";
 pub const BREAK_AT_MOST_ONCE: &str = "--break-at-most-once";
 
 overrides! {
@@ -171,7 +171,7 @@ fn not_found(id: Uuid, table: Option<WorkTable>, dead: Option<&LetterMatches>, a
             return format!("the message is dead letter {}", odd.sentence());
         }
         return match table {
-            Some(table) => format!("no row of the {table} table has this id"),
+            Some(table) => format!("no row in the {table} table has this id"),
             None => nowhere(id),
         };
     };
@@ -182,16 +182,16 @@ fn not_found(id: Uuid, table: Option<WorkTable>, dead: Option<&LetterMatches>, a
         format!("the message is dead letter {dead_letter}")
     };
     if latest.recovered_at.is_some() {
-        return format!("{what}, recovered already, and no work row of it is left");
+        return format!("{what}, which has already been recovered and has no work row left");
     }
     let instead = match action {
         Action::Promote => format!("already; see {}", command!("dlq show {dead_letter}")),
-        Action::Park => format!("{} keeps it where it is", command!("dlq hold {dead_letter}")),
+        Action::Park => format!("use {} to hold it", command!("dlq hold {dead_letter}")),
         Action::Unpark => {
             let unhold = command!("dlq unhold {dead_letter}");
-            format!("{unhold} or {} lets it go on", command!("replay {dead_letter}"))
+            format!("use {unhold} or {} to let it run", command!("replay {dead_letter}"))
         }
-        _ => format!("{} puts it back", command!("replay {dead_letter}")),
+        _ => format!("use {} to replay it", command!("replay {dead_letter}")),
     };
     let between = if action == Action::Promote { " " } else { "; " };
     format!("{what}{between}{instead}")
@@ -210,7 +210,7 @@ fn planned(
     if !rows.is_empty() {
         return Planned::ambiguous(
             id,
-            format!("the id is in {}; name one with --table", tables.join(" and ")),
+            format!("the id is in {}; choose one with --table", tables.join(" and ")),
         );
     }
     let target = |stream_id| Target {
@@ -226,12 +226,12 @@ fn planned(
     let mut objections = Vec::new();
     let mut warnings = Vec::new();
     if row.processed_at.is_some() {
-        objections.push(Objection::new("processed", "the row is finished already"));
+        objections.push(Objection::new("processed", "the row has already been processed"));
     }
     if let Some(holder) = row.instance_id.filter(|holder| row.leased(now) && live.contains(holder)) {
-        let message = format!("instance {holder}, which is alive, is working on it");
+        let message = format!("live instance {holder} is working on it");
         objections.push(Objection::unless("--steal", "leased", message));
-        warnings.push(format!("whatever instance {holder} reports about it may undo the change"));
+        warnings.push(format!("instance {holder} may overwrite this change when it reports its result"));
     }
     Planned {
         named: id,
@@ -261,7 +261,7 @@ pub async fn warn_about_parked(tx: &mut ReadTx<'_>, planned: &mut [Planned<WorkR
 pub fn at_most_once(row: &WorkRow) -> Option<Objection> {
     let schedule = row.at_most_once.as_ref()?;
     let message = format!(
-        "it is an occurrence of schedule {schedule}, which must run at most once: it may have run, and would run again"
+        "it belongs to schedule {schedule} and must run at most once; it may already have run and would run again"
     );
     Some(Objection::unless(BREAK_AT_MOST_ONCE, "at-most-once", message))
 }
@@ -273,7 +273,7 @@ pub fn coalescing(row: &WorkRow) -> Option<Objection> {
     coalesces(row).map(|message| {
         Objection::new(
             "coalescing",
-            format!("{message}: claims never take it, and its schedule is that worker's"),
+            format!("{message}; it is never claimed, and the grouping worker controls its schedule"),
         )
     })
 }
@@ -281,7 +281,7 @@ pub fn coalescing(row: &WorkRow) -> Option<Objection> {
 /// A sentence that says that the row waits to be coalesced, if it does.
 pub fn coalesces(row: &WorkRow) -> Option<String> {
     let group = row.coalesce_group.as_ref()?;
-    Some(format!("it waits on purpose to be grouped with others (group {group})"))
+    Some(format!("it is waiting to be grouped with other messages (group {group})"))
 }
 
 /// Objects to changing an inbox row of era D whose state row is missing (facts §1.3). `table` is the value of
@@ -289,8 +289,9 @@ pub fn coalesces(row: &WorkRow) -> Option<String> {
 pub fn state_missing(row: &WorkRow, table: Option<WorkTable>) -> Option<Objection> {
     row.state_missing.then(|| {
         let retry = instead("retry", row.message_id, table);
-        let message =
-            format!("its row in wh_inbox_state is missing, so nothing can claim it; {retry} gives it one");
+        let message = format!(
+            "it can't be claimed because its wh_inbox_state row is missing; run {retry} to create the row"
+        );
         Objection::new("state-missing", message)
     })
 }
@@ -417,14 +418,15 @@ pub fn with_notified(effect: &str, notified: Option<&Notified>) -> String {
 pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
     match row.table {
         WorkTable::Inbox if row.stream_id.is_none() && capabilities.split_inbox() => Some(
-            "without a stream it is not claimed while another instance owns any stream, and it is deleted when that lasts"
+            "it has no stream, so it won't be claimed while another instance owns any stream; if that \
+             continues, it will be deleted"
                 .to_owned(),
         ),
         WorkTable::Perspective
             if row.partition_number.is_none()
                 && capabilities.column("wh_perspective_events", "partition_number") =>
         {
-            Some("without a partition only an instance that owns its stream claims it".to_owned())
+            Some("it has no partition, so only an instance that owns its stream can claim it".to_owned())
         }
         _ => None,
     }

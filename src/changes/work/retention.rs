@@ -66,7 +66,7 @@ impl Renewals {
             return check(item, due, retention, now, table);
         }
         self.0.borrow_mut().insert(row.message_id);
-        item.effect.push_str("; received_at is set to now, so that the service does not delete it first");
+        item.effect.push_str("; received_at is reset to now so that the service doesn't delete it first");
     }
 
     pub fn has(&self, row: &WorkRow) -> bool {
@@ -126,12 +126,16 @@ pub fn fate(
     Some(if due > now {
         let promote = instead("promote", row.message_id, table);
         format!(
-            "the service deletes this inbox row after {deleted_at}, whatever waits in it; {promote} keeps it for good"
+            "the service will delete this inbox row after {deleted_at}, even if it is unprocessed; \
+             use {promote} to keep it permanently"
         )
     } else if deleted > now {
-        format!("the service deletes this inbox row after {deleted_at} unless an instance claims it first")
+        format!(
+            "the service will delete this inbox row after {deleted_at} unless an instance claims it first"
+        )
     } else {
-        "it is past the service's retention: the next maintenance deletes it unless an instance claims it first"
+        "it is past the service's retention period, so the next maintenance run will delete it unless \
+         an instance claims it first"
             .to_owned()
     })
 }

@@ -21,7 +21,7 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 
 async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let Some((head, records)) = audit::end(tx, TAIL).await? else {
-        return Ok(broken("the head of the chain is gone".to_owned()));
+        return Ok(broken("the head of the audit chain is missing".to_owned()));
     };
     let (before, end) = ((head.sequence - i64::from(TAIL)).max(0), head.sequence);
     if head.last.unwrap_or(0) > end {
@@ -30,18 +30,18 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     match follow(before, &records).and_then(|chain| chain.finish(end, &head.hash)) {
         Err((sequence, found)) => return Ok(broken_at(sequence, found)),
         Ok(()) if records.is_empty() => {
-            return Ok(Reading::new([Value::Known(0.0)], "there is no record yet".to_owned(), VERIFY));
+            return Ok(Reading::new([Value::Known(0.0)], "the audit log is empty".to_owned(), VERIFY));
         }
         Ok(()) => {}
     }
     let compared = match audit::difference_at_end(tx, TAIL).await? {
         Some(Some(found)) => {
-            return Ok(broken(format!("record {} says something else than what is there", found.sequence)));
+            return Ok(broken(format!("entry {} doesn't match the data it records", found.sequence)));
         }
-        Some(None) => "whole, with what they record",
-        None => "whole; there was no time to compare them with what they record",
+        Some(None) => "intact and match the data they record",
+        None => "intact, but there was no time to compare them with the data they record",
     };
-    let message = format!("records {} to {end} of {end} are {compared}", before + 1);
+    let message = format!("entries {} to {end} of {end} are {compared}", before + 1);
     Ok(Reading::new([Value::Known(0.0)], message, VERIFY))
 }
 
@@ -58,9 +58,9 @@ fn follow(before: i64, records: &[Record]) -> Result<Chain, (i64, Break)> {
 const VERIFY: &str = "audit verify";
 
 fn broken_at(sequence: i64, found: Break) -> Reading {
-    broken(format!("broken at record {sequence}: {found}"))
+    broken(format!("broken at entry {sequence}: {found}"))
 }
 
 fn broken(message: String) -> Reading {
-    Reading::new([Value::Known(1.0)], message, VERIFY).need("the record of changes was tampered with", None)
+    Reading::new([Value::Known(1.0)], message, VERIFY).need("the audit log was tampered with", None)
 }

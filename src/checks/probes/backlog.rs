@@ -19,9 +19,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let of = |state: WorkState| -> i64 { states.values().map(|counts| counts.rows(state)).sum() };
     let (waiting, retrying, scheduled) =
         (of(WorkState::Waiting), of(WorkState::Retrying), of(WorkState::Scheduled));
-    let message =
-        format!("{waiting} rows wait, {retrying} for their next try and {scheduled} for their time besides");
+    let message = format!("{waiting} waiting, plus {retrying} retrying and {scheduled} scheduled");
     let backlog = waiting + retrying + scheduled;
-    let need = format!("{backlog} messages wait");
+    let need = format!("{backlog} messages are waiting");
     Ok(Reading::new([Value::count(backlog)], message, "overview").need(need, Some("watch")))
 }

@@ -38,7 +38,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         _ => "stream blocked",
     };
     let need = match streams.stuck {
-        0 => counted(streams.all, "stream waits", "streams wait"),
+        0 => counted(streams.all, "stream is waiting", "streams are waiting"),
         stuck => {
             let stuck = counted(stuck, "stream is stuck", "streams are stuck");
             format!("{stuck}{}", behind(found, &circumstances, survey.stalled))
@@ -61,7 +61,7 @@ fn behind(found: &BlockedLanes, circumstances: &Circumstances, stalled: i64) -> 
     let all = followers.filter(|followers| i64::try_from(followers.len()) == Ok(stalled));
     match all.map_or(0, |followers| followers.into_iter().sum()) {
         0 => String::new(),
-        1 => ", 1 message waits".to_owned(),
-        count => format!(", {count} messages wait"),
+        1 => ", 1 message waiting".to_owned(),
+        count => format!(", {count} messages waiting"),
     }
 }

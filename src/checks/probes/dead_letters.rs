@@ -20,7 +20,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     if let Some(within) = cache.options.new_within {
         let within = duration::argument(within);
         command = format!("{command} --newer-than {within}");
-        since = format!(" died within {within}");
+        since = format!(" in the last {within}");
     }
     let totals = cache.dead_letters(tx).await?;
     let count = totals.undecided();
@@ -31,8 +31,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     Ok(match count - coming_back {
         0 => reading,
         waiting => {
-            let need =
-                counted(waiting, "dead letter waits for a decision", "dead letters wait for a decision");
+            let need = counted(waiting, "dead letter needs a decision", "dead letters need a decision");
             reading.need(need, Some("dlq groups --status undecided"))
         }
     })

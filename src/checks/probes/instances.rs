@@ -31,11 +31,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     if let Some(problem) = circumstances.all_instances_idle() {
         return Ok(Reading::of_problem([live, gone, problem.count].map(Value::count), problem));
     }
-    let alive = counted(live, "instance is alive", "instances are alive");
+    let alive = counted(live, "instance is running", "instances are running");
     let mut message = format!("{alive}, {gone} gone");
     for stopped in circumstances.stopped() {
         message = format!("{message}; {stopped}");
     }
     Ok(Reading::new([live, gone, 0].map(Value::count), message, "doctor")
-        .need("no instance is alive, so no message runs", None))
+        .need("no instance is running, so no messages are processed", None))
 }

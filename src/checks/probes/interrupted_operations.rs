@@ -20,15 +20,15 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let Some(last) = found.first() else {
         // There are usually none, so only say so if this check was requested by name.
         return Ok(match cache.options.named {
-            true => Reading::new(values, "no operation was interrupted".to_owned(), "operation list"),
+            true => Reading::new(values, "no interrupted operations".to_owned(), "operation list"),
             false => Reading::nothing(),
         });
     };
-    let left = counted(last.pending, "message is left", "messages are left");
+    let left = counted(last.pending, "message remaining", "messages remaining");
     let since = last.last_at.ago(tx.now());
     let message = match count {
         1 => format!("{} was interrupted {since}, {left}", last.action),
-        count => format!("{count} operations were interrupted, the last {since}"),
+        count => format!("{count} operations were interrupted, most recently {since}"),
     };
     let command = match count {
         1 => format!("operation resume {}", last.operation_id),

@@ -66,10 +66,10 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     ];
     let reading = Reading::new(values, message, command);
     Ok(match (open, never + unknown) {
-        (0, 0) => reading.need("the invariants were not checked lately", None),
+        (0, 0) => reading.need("the invariants have not been checked recently", None),
         (0, _) => reading,
         (open, _) => {
-            let found = counted(open, "finding of an invariant is open", "findings of invariants are open");
+            let found = counted(open, "invariant finding is open", "invariant findings are open");
             reading.need(found, None)
         }
     })

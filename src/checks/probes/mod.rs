@@ -145,7 +145,7 @@ impl Reading {
 fn of_sagas(sagas: &SagaCounts, count: i64, message: String, command: String) -> Reading {
     match sagas.unread.first() {
         _ if sagas.kinds == 0 => {
-            Reading::new([Value::count(0)], "no saga is configured".to_owned(), "config show")
+            Reading::new([Value::count(0)], "no sagas are configured".to_owned(), "config show")
         }
         Some(why) => Reading::new([Value::at_least(count)], format!("at least {message} ({why})"), command),
         None => Reading::new([Value::count(count)], message, command),

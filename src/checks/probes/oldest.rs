@@ -20,7 +20,7 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let states = cache.states(tx).await?;
     let waiting = states.iter().filter_map(|(table, counts)| Some((counts.oldest_waiting?, *table)));
     let Some((since, table)) = waiting.min() else {
-        return Ok(Reading::new([Value::Known(0.0)], "no row waits".to_owned(), COMMAND));
+        return Ok(Reading::new([Value::Known(0.0)], "no rows are waiting".to_owned(), COMMAND));
     };
     // A row dated in the future has not waited yet. One dated -infinity has no measurable age.
     let age = match now.since(since) {
@@ -30,13 +30,13 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     };
     let message = match now.since(since) {
         Some(age) => format!("the oldest waiting {table} row is {} old", exact(age)),
-        None => format!("the oldest waiting {table} row is said to be of {since}"),
+        None => format!("the oldest waiting {table} row is dated {since}"),
     };
     let waited = now
         .since(since)
         .map_or_else(|| "for an unknown time".to_owned(), |age| format!("for {}", coarse(age)));
     let place = if table == WorkTable::Perspective { "projection" } else { table.name() };
-    let need = format!("{place} messages have waited {waited}");
+    let need = format!("{place} messages have been waiting {waited}");
     let explain = format!("stream blocked --oldest --table {}", table.name());
     Ok(Reading::new([age], message, COMMAND).need(need, Some(&explain)))
 }

@@ -17,13 +17,13 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
     let now = tx.now();
     let found = checks::approvals(tx).await?;
     let mut message =
-        counted(found.waiting, "operation waits for an approval", "operations wait for an approval");
+        counted(found.waiting, "operation is waiting for approval", "operations are waiting for approval");
     if let Some(since) = found.since {
-        message = format!("{message}, the first planned {}", since.relative_to(now));
+        message = format!("{message}, the oldest planned {}", since.relative_to(now));
     }
     if let Some(actor) = &found.broken_by {
-        let broken = counted(found.broken, "operation went on without", "operations went on without");
-        message = format!("{message}; {broken} within a day, the last by {actor}");
+        let broken = counted(found.broken, "operation skipped approval", "operations skipped approval");
+        message = format!("{message}; {broken} in the last day, most recently by {actor}");
     }
     let command = match (found.first_waiting, found.last_broken) {
         (Some(waiting), _) => format!("operation show {waiting}"),
@@ -31,8 +31,10 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         (None, None) => "operation list".to_owned(),
     };
     let need = match (found.waiting, found.broken) {
-        (0, broken) => counted(broken, "change skipped its approval", "changes skipped their approval"),
-        (waiting, _) => counted(waiting, "change waits for approval", "changes wait for approval"),
+        (0, broken) => counted(broken, "change skipped approval", "changes skipped approval"),
+        (waiting, _) => {
+            counted(waiting, "change is waiting for approval", "changes are waiting for approval")
+        }
     };
     Ok(Reading::new([Value::count(found.waiting), Value::count(found.broken)], message, command)
         .need(need, None))

@@ -19,11 +19,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let states = cache.states(tx).await?;
     let count = states.values().map(|counts| counts.poison).sum();
     let candidates = counted(count, "poison candidate", "poison candidates");
-    let message = format!("{candidates} with {min_attempts} attempts or more");
+    let message = format!("{candidates} with {min_attempts} or more attempts");
     let command = match min_attempts {
         DEFAULT_MAX_ATTEMPTS => "poison list".to_owned(),
         other => format!("poison list --min-attempts {other}"),
     };
-    let need = counted(count, "message fails again and again", "messages fail again and again");
+    let need = counted(count, "message keeps failing", "messages keep failing");
     Ok(Reading::new([Value::count(count)], message, command).need(need, None))
 }

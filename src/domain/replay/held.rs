@@ -1,8 +1,7 @@
 //! Reads who holds a dead letter from its notes. Each decision by an operator adds a line to them.
 
 /// The markers between actor and reason in a note that holds a message, each with its wording in reports.
-const KEPT: [(&str, &str); 2] =
-    [(": hold: ", "has held it since"), (": promote: ", "took it out of the way at")];
+const KEPT: [(&str, &str); 2] = [(": hold: ", "has held it since"), (": promote: ", "promoted it at")];
 /// Marks a hold for a planned operation, which releases it automatically.
 const RESERVED: &str = ": reserved for operation ";
 
@@ -21,8 +20,8 @@ pub fn held(notes: &str) -> Option<Holder> {
     let Some(last) = known else {
         let note = notes.lines().next_back().filter(|line| !line.trim().is_empty());
         let sentence = note.map_or_else(
-            || "an operator holds it".to_owned(),
-            |note| format!("an operator holds it: {note}"),
+            || "it is held by an operator".to_owned(),
+            |note| format!("it is held by an operator: {note}"),
         );
         return Some(Holder { sentence, promoted: false });
     };
@@ -44,8 +43,11 @@ mod tests {
         let holder = |sentence: &str, promoted| Some(Holder { sentence: sentence.to_owned(), promoted });
         assert_eq!(held(notes), holder(sentence, false));
         assert_eq!(held(&format!("{notes}\n2026-12-04T08:00:00Z bob: reserved for operation 1: r")), None);
-        assert_eq!(held("finance looks at it"), holder("an operator holds it: finance looks at it", false));
-        let moved = "bob took it out of the way at 2026-12-03T08:00:00Z: never run this";
+        assert_eq!(
+            held("finance looks at it"),
+            holder("it is held by an operator: finance looks at it", false)
+        );
+        let moved = "bob promoted it at 2026-12-03T08:00:00Z: never run this";
         assert_eq!(held("2026-12-03T08:00:00Z bob: promote: never run this"), holder(moved, true));
     }
 }

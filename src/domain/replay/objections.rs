@@ -22,7 +22,7 @@ use crate::domain::tools::instant::Instant;
 pub const ASSUME_OWN: &str = "--assume-own";
 /// The warning that the receiver may drop the message as a duplicate.
 pub const MAY_BE_DROPPED: &str =
-    "the receiver may ignore it: it drops an id that it saw before (within 30 days by default)";
+    "the receiver may ignore it, because it drops ids it has already seen (within 30 days by default)";
 /// The number of redeliveries at which the service's poison detector may act (facts §1.12).
 const MANY_OBSERVATIONS: i32 = 3;
 
@@ -70,12 +70,12 @@ fn identity(facts: &Facts) -> Vec<Objection> {
     let letter = &choice.chosen.letter;
     let mut found = Vec::new();
     if let Some(other) = facts.twice {
-        found.push(Objection::new("twice", format!("{other}, which was given as well, is the same message")));
+        found.push(Objection::new("twice", format!("{other} was also selected and is the same message")));
     }
     if let Some(newer) = choice.newer
         && unrecovered(letter)
     {
-        let message = format!("the message failed again later: replay its newer dead letter, {newer}");
+        let message = format!("the message failed again later; replay its newer dead letter, {newer}");
         found.push(Objection::new("newer-incarnation", message));
     }
     if !choice.others.is_empty() && unrecovered(letter) {
@@ -104,9 +104,9 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
         let when =
             letter.recovered_at.map_or_else(|| "before".to_owned(), |at| format!("at {}", at.rfc3339()));
         let became = if facts.details.present {
-            format!("the message is in the {where_to} now")
+            format!("the message is now in the {where_to}")
         } else {
-            format!("the message is no longer in the {where_to}: it was processed, or deleted there")
+            format!("the message is no longer in the {where_to}, so it was processed or deleted")
         };
         return vec![Objection::new("recovered", format!("it was recovered {when}; {became}"))];
     }
@@ -126,20 +126,20 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
             vec![Objection::unless("--override-disposition", "given-up", "it was given up")]
         }
         (_, Disposition::MARK_PERMANENTLY_FAILED) => {
-            vec![Objection::unless("--override-disposition", "given-up", "an operator gave it up")]
+            vec![Objection::unless("--override-disposition", "given-up", "it was given up by an operator")]
         }
         // A message that still waits, or has run, gets a separate objection.
         (RecoveryStatus::RECOVERING, _) if rules.follows_message => Vec::new(),
         (RecoveryStatus::RECOVERING, _) => vec![Objection::new(
             "recovering",
             format!(
-                "the service began to put it back and did not finish; hold it first with {}",
+                "the service started to requeue it but did not finish; hold it first with {}",
                 command!("dlq hold {}", letter.dead_letter_id)
             ),
         )],
         (RecoveryStatus::PENDING | RecoveryStatus::HELD, _) => Vec::new(),
         (status, _) => {
-            vec![Objection::new("unknown-status", format!("its recovery status, {status}, is not known"))]
+            vec![Objection::new("unknown-status", format!("unknown recovery status {status}"))]
         }
     }
 }
@@ -156,7 +156,8 @@ fn recovered_instead(facts: &Facts, rules: Rules) -> Option<Uuid> {
 pub fn has_run(table: Option<WorkTable>) -> Objection {
     let table = table.map_or("work table", WorkTable::name);
     let message = format!(
-        "the message was put back before and is no longer in the {table}: it has probably run, and would run twice"
+        "the message was already requeued and is no longer in the {table}; it has probably run and \
+         would run twice"
     );
     Objection::unless(AGAIN, "ran-since", message)
 }
@@ -188,12 +189,12 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
     let details = &facts.details;
     let Some(table) = facts.table else {
         let message =
-            format!("its source table, '{}', is not known: it cannot be put back", letter.source_table);
+            format!("it can't be replayed because its source table '{}' is unknown", letter.source_table);
         return vec![Objection::new("unknown-table", message)];
     };
     let mut found = Vec::new();
     if details.present && unrecovered(letter) {
-        let message = format!("the message is in the {table} already, and would run twice");
+        let message = format!("the message is already in the {table} and would run twice");
         found.push(Objection::new("already-back", message));
     }
     let reason = letter.failure_reason;
@@ -215,21 +216,22 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         found.push(Objection::new("never-stored", message));
     }
     if let Some(column) = &details.too_long {
-        found.push(Objection::new("too-long", format!("its {column} does not fit into the {table}")));
+        found.push(Objection::new("too-long", format!("its {column} is too long for the {table}")));
     }
     if table == WorkTable::Perspective {
         if facts.stream_id.is_none() {
             found.push(Objection::new("no-stream", "it has no stream, and a projection needs one"));
         }
         if let Some(holder) = details.unique_holder {
-            let message = format!("its projection has this event already, as work row {holder}");
+            let message = format!("its projection already has this event as work row {holder}");
             found.push(Objection::new("unique-conflict", message));
         }
         match details.event_id {
-            None => found.push(Objection::new("event-missing", "it names no event")),
+            None => found.push(Objection::new("event-missing", "it has no event id")),
             Some(event) if details.event.is_none() => {
-                let message =
-                    format!("event {event} is not in the event store: the projection could never apply it");
+                let message = format!(
+                    "event {event} is not in the event store, so the projection could never apply it"
+                );
                 found.push(Objection::new("event-missing", message));
             }
             Some(_) => {}
@@ -237,7 +239,7 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
     } else if details.body == Body::Missing {
         found.push(Objection::new(
             "body-missing",
-            "its body is missing (event_data), and nothing else has it",
+            "its body (event_data) is missing, and there is no other copy",
         ));
     }
     found
@@ -254,11 +256,11 @@ pub fn not_ours(candidate: &Candidate, several_services: bool) -> Option<Objecti
     match candidate.owner {
         Owner::Own => None,
         Owner::Foreign => {
-            Some(Objection::new("foreign", format!("it is another service's: {}", candidate.evidence)))
+            Some(Objection::new("foreign", format!("it belongs to another service: {}", candidate.evidence)))
         }
         Owner::Unknown => several_services.then(|| {
             let id = candidate.letter.dead_letter_id;
-            let message = format!("dead letter {id} may be another service's: {}", candidate.evidence);
+            let message = format!("dead letter {id} may belong to another service: {}", candidate.evidence);
             Objection::unless(ASSUME_OWN, "owner-unknown", message)
         }),
     }
@@ -278,25 +280,26 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
         && may_have_run(facts)
     {
         let message = format!(
-            "its newer dead letter {newer} was put back, and the message is no longer in the {table}: it ran since, or it was deleted there"
+            "its newer dead letter {newer} was requeued and the message is no longer in the {table}, \
+             so it has run or been deleted"
         );
         found.push(Objection::unless(AGAIN, "ran-since", message));
     }
     if facts.deaths >= rules.max_incarnations {
         let generation = &facts.choice.chosen.letter.generation;
         let message = format!(
-            "it failed {} times with the same error under generation {generation}, and will probably do so again",
+            "it failed {} times with the same error in generation {generation}, and will probably fail again",
             facts.deaths
         );
         found.push(Objection::unless(AGAIN, "died-again", message));
     }
     for name in restoration.truly_lost() {
         let (code, message) = match name {
-            "scope" => ("scope-lost", "its tenant scope is lost: it would run without a tenant"),
+            "scope" => ("scope-lost", "its tenant scope is lost, so it would run without a tenant"),
             "is_event" => {
-                ("kind-lost", "nothing tells whether it is an event, and it would be handled as a command")
+                ("kind-lost", "can't tell whether it is an event, so it would be handled as a command")
             }
-            _ => ("lossy", "a column of it is lost"),
+            _ => ("lossy", "one of its columns is lost"),
         };
         found.push(Objection::unless("--allow-lossy", code, message));
     }
@@ -305,7 +308,7 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
 
 /// Objects if the message can only go behind later messages that are still waiting.
 pub fn overtaken(place: Place) -> Option<Objection> {
-    let message = format!("later messages are waiting, and it would go {}", place.phrase());
+    let message = format!("newer messages are waiting, and it would be placed {}", place.phrase());
     match place {
         Place::Tail(_, Tail::NoGap) => Some(Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)),
         _ => None,
@@ -315,12 +318,12 @@ pub fn overtaken(place: Place) -> Option<Objection> {
 /// Describes what delayed the row before it died. A replay does not restore that.
 fn former_delay(details: &Details, rules: Rules) -> Option<String> {
     let what = match details.scheduled_for {
-        _ if details.coalescing => "it waited to be grouped".to_owned(),
+        _ if details.coalescing => "it was waiting to be grouped".to_owned(),
         Some(Instant::Infinity) => "it was parked".to_owned(),
-        Some(time) if time > rules.now => format!("it waited until {}", time.rfc3339()),
+        Some(time) if time > rules.now => format!("it was scheduled for {}", time.rfc3339()),
         _ => return None,
     };
-    Some(format!("{what} before it failed; put back, it can run at once"))
+    Some(format!("{what} before it failed; after a replay it can run immediately"))
 }
 
 /// Warnings to show before the replay.
@@ -334,14 +337,14 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     if !facts.choice.given_up.is_empty() {
         let others: Vec<String> = facts.choice.given_up.iter().map(|letter| named(letter)).collect();
         sentences.push(format!(
-            "other dead letters of the message are settled, and stay so: {}",
+            "the message's other dead letters are closed and will stay closed: {}",
             others.join(", ")
         ));
     }
     if let Place::Tail(..) | Place::Among(_) = facts.place
         && facts.table == Some(WorkTable::Outbox)
     {
-        sentences.push(format!("it goes {}", facts.place.phrase()));
+        sentences.push(format!("it will be placed {}", facts.place.phrase()));
     }
     sentences.extend(former_delay(details, rules));
     if facts.table == Some(WorkTable::Outbox) && facts.choice.chosen.letter.source_id.get_version_num() != 7 {
@@ -353,37 +356,41 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     match facts.table {
         Some(WorkTable::Outbox) => sentences.push(MAY_BE_DROPPED.to_owned()),
         Some(WorkTable::Inbox) if rules.follows_message && !facts.handed_over => {
-            sentences.push("its place in the stream is not kept: it goes behind what waits there".to_owned());
+            sentences
+                .push("it loses its position in the stream and goes behind any waiting messages".to_owned());
         }
         Some(WorkTable::Inbox) if facts.stream_id.is_none() && rules.split_inbox => sentences.push(
-            "without a stream it is not claimed while another instance owns any stream, and it is deleted when that lasts"
+            "it has no stream, so it won't be claimed while another instance owns any stream; if that \
+             continues, it will be deleted"
                 .to_owned(),
         ),
         Some(WorkTable::Perspective) => {
             match details.cursor {
-                Cursor::Past => sentences.push("its projection is past it and will rewind to it".to_owned()),
-                Cursor::On => sentences.push("its projection's cursor stands on its event already".to_owned()),
+                Cursor::Past => sentences
+                    .push("its projection is already past this event and will rewind to it".to_owned()),
+                Cursor::On => sentences.push("its projection's cursor is already at this event".to_owned()),
                 Cursor::Before | Cursor::Missing => {}
             }
             if details.event.is_some_and(|event| !event.stamped) {
-                sentences.push("its event is not stamped yet, and the projection cannot apply it before that".to_owned());
+                sentences.push("the projection can't apply its event until the event is stamped".to_owned());
             }
         }
         _ => {}
     }
     if details.body == Body::InEventStore && facts.table != Some(WorkTable::Perspective) {
-        sentences.push("its dead letter has no body; the body comes from the event store".to_owned());
+        sentences.push("its dead letter has no body, so the body comes from the event store".to_owned());
     }
     if let Some(count) = details.observations.filter(|&count| count >= MANY_OBSERVATIONS)
         && !rules.reset_observations
     {
         sentences.push(format!(
-            "it was seen {count} times, and the service may take it for poison; `--reset-observations` sets the count to 0"
+            "it was seen {count} times, so the service may treat it as poison; `--reset-observations` \
+             resets the count"
         ));
     }
     if !facts.choice.chosen.copies.is_empty() {
         sentences.push(format!(
-            "the same dead letter is unrecovered in {}: a service that reads it there may run the message as well",
+            "the same dead letter is unrecovered in {}, so a service that reads it there may also run the message",
             facts.choice.chosen.copies.join(", ")
         ));
     }
@@ -392,13 +399,11 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         && details.event.is_none()
         && facts.stream_id.is_some()
     {
-        sentences.push(
-            "its event is not in the event store: the service adds it there, and undo cannot take that back"
-                .to_owned(),
-        );
+        sentences.push("the service will add its event to the event store, which can't be undone".to_owned());
     }
     if !restoration.inferred.is_empty() {
-        sentences.push(format!("taken from other messages of its type: {}", restoration.inferred.join(", ")));
+        sentences
+            .push(format!("copied from other messages of its type: {}", restoration.inferred.join(", ")));
     }
     sentences
 }

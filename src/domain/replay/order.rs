@@ -56,42 +56,45 @@ pub enum Cursor {
 /// Whether later messages ran, and by what evidence.
 pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterRan, String) {
     let (ran, evidence) = match (table, later.version) {
-        (WorkTable::Inbox, _) => (LaterRan::Unordered, "the inbox runs past a missing row anyway"),
+        (WorkTable::Inbox, _) => (LaterRan::Unordered, "the inbox doesn't wait for missing rows"),
         _ if !has_stream => (LaterRan::Unordered, "it has no stream"),
-        _ if later.leased => (LaterRan::Yes, "a live instance works on a later row of the stream now"),
+        _ if later.leased => (LaterRan::Yes, "a live instance is working on a newer row in the stream"),
         (WorkTable::Perspective, _) => match later.cursor {
             Cursor::Past => (LaterRan::Yes, "the projection's cursor is past its event"),
-            Cursor::On => (LaterRan::No, "the projection's cursor stands on its event"),
+            Cursor::On => (LaterRan::No, "the projection's cursor is at its event"),
             Cursor::Before => (LaterRan::No, "the projection's cursor is before its event"),
             Cursor::Missing => (LaterRan::Unknown, "the projection has no cursor on this stream"),
         },
         (WorkTable::Outbox, Some(_)) if later.version_gone => {
-            (LaterRan::Yes, "the event store has a later version that no longer waits")
+            (LaterRan::Yes, "the event store has a newer version that is no longer waiting")
         }
         (WorkTable::Outbox, _) if later.follower_ran => {
-            (LaterRan::Yes, "a message that waited behind it when it was promoted has left the outbox")
+            (LaterRan::Yes, "a message that was behind it when it was promoted has left the outbox")
         }
-        (WorkTable::Outbox, _) if later.held => {
-            (LaterRan::Unknown, "an instance that is not known to live holds a later row, which may have run")
-        }
+        (WorkTable::Outbox, _) if later.held => (
+            LaterRan::Unknown,
+            "a newer row may have run, because it is leased by an instance that is not known to be live",
+        ),
         (WorkTable::Outbox, Some(_)) if later.mixed => (
             LaterRan::Unknown,
-            "the event store has no later version that ran, but the stream carries messages that are no events, and those leave no trace",
+            "no newer version in the event store has run, but the stream also has non-event messages, \
+             which leave no trace",
         ),
         (WorkTable::Outbox, Some(_)) if later.waits => (
             LaterRan::No,
-            "every later version in the event store still waits or is dead, and no message that is no event shows in the stream",
+            "every newer version in the event store is still waiting or dead-lettered, and the stream \
+             shows no non-event messages",
         ),
         (WorkTable::Outbox, Some(_)) => (
             LaterRan::No,
-            "the event store has no later version that ran, and no message that is no event shows in the stream",
+            "no newer version in the event store has run, and the stream shows no non-event messages",
         ),
         (WorkTable::Outbox, None) if later.waits => (
             LaterRan::Unknown,
-            "later rows wait, but finished ones leave no trace and its event is not in the event store",
+            "newer rows are waiting, but processed rows leave no trace and its event is not in the event store",
         ),
         (WorkTable::Outbox, None) => {
-            (LaterRan::Unknown, "finished rows leave no trace and its event is not in the event store")
+            (LaterRan::Unknown, "processed rows leave no trace and its event is not in the event store")
         }
     };
     (ran, evidence.to_owned())

@@ -43,7 +43,7 @@ impl Evidence {
     pub fn judge(&self, service: &str) -> (Owner, String) {
         match &self.promoted_in {
             Some(promoted) if promoted == service => {
-                return (Owner::Own, "promoted here by an operation of ours".to_owned());
+                return (Owner::Own, "promoted in this service by whizbang".to_owned());
             }
             Some(promoted) => return (Owner::Foreign, format!("promoted in service '{promoted}'")),
             None => {}
@@ -57,11 +57,13 @@ impl Evidence {
         let there = self.traces_in.join(", ");
         match (self.traces_here.is_empty(), self.traces_in.is_empty()) {
             (false, true) => (Owner::Own, here),
-            (true, false) => (Owner::Foreign, format!("only service {there} knows the message")),
+            (true, false) => (Owner::Foreign, format!("the message is known only to service {there}")),
             (false, false) => {
-                (Owner::Unknown, format!("{here} here, but service {there} knows the message too"))
+                (Owner::Unknown, format!("{here} here, but the message is also known to service {there}"))
             }
-            (true, true) => (Owner::Unknown, "no instance, operation or trace tells whose it is".to_owned()),
+            (true, true) => {
+                (Owner::Unknown, "no instance, operation or trace identifies its owner".to_owned())
+            }
         }
     }
 }

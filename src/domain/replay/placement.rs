@@ -88,13 +88,15 @@ impl Place {
 
     pub const fn phrase(self) -> &'static str {
         match self {
-            Self::Alone(_) => "where nothing else of its stream waits",
-            Self::Between(_) => "at its place between the waiting rows of its stream",
-            Self::Among(_) => "among the rows that were stored with it, which the service takes in any order",
-            Self::Tail(_, Tail::Asked) => "at the end of its stream, as asked",
-            Self::Tail(_, Tail::NoOrder) => "at the end of its stream, because the ids there tell no order",
+            Self::Alone(_) => "with nothing else waiting in its stream",
+            Self::Between(_) => "at its original position among the waiting rows in its stream",
+            Self::Among(_) => "among the rows stored with it, which the service processes in any order",
+            Self::Tail(_, Tail::Asked) => "at the end of its stream, as requested",
+            Self::Tail(_, Tail::NoOrder) => {
+                "at the end of its stream, because the ids there don't indicate an order"
+            }
             Self::Tail(_, Tail::NoGap) => {
-                "at the end of its stream, because its neighbours leave no gap between them"
+                "at the end of its stream, because there is no gap between its neighbours"
             }
         }
     }

@@ -52,8 +52,10 @@ pub async fn look(
 ) -> Result<Result<Pending, Refusal>> {
     let refused = |code, why: String| Ok(Err(Refusal::new(code, why)));
     let Some(of) = &definition.messages else {
-        let why =
-            format!("saga.{} says nothing of its messages, which have to be held first", definition.name);
+        let why = format!(
+            "the saga's messages must be held first, but saga.{} doesn't define them",
+            definition.name
+        );
         return refused("messages-unknown", why);
     };
     let found = messages::of(tx, of, saga).await?;
@@ -61,7 +63,7 @@ pub async fn look(
         let left_out = found.left_out.first().cloned().unwrap_or_default();
         return refused(
             "messages-unknown",
-            format!("not all of its messages can be held: without {left_out}"),
+            format!("can't hold all of its messages, because the search left out {left_out}"),
         );
     }
     let (now, recovery) = (tx.now(), tx.capabilities().recovery());
@@ -70,7 +72,7 @@ pub async fn look(
         match entry.what {
             Some(Decoded::Read(EntryContent::Row(facts))) if advances_saga(&facts.row) => {
                 if facts.row.leased(now) {
-                    let why = format!("message {} is being worked on", entry.message_id);
+                    let why = format!("message {} is being processed", entry.message_id);
                     return refused("leased", why);
                 }
                 pending.rows.push(entry.message_id);
@@ -136,7 +138,7 @@ impl Held {
             };
             if let Err(error) = released {
                 context.console.warn(&format!(
-                    "messages of the saga stay held ({}); {} puts them back",
+                    "the saga's messages are still held ({}); run {} to release them",
                     error.with_causes(),
                     command!("undo {operation}")
                 ));

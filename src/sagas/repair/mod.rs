@@ -130,7 +130,7 @@ pub async fn run_planned(
     }
 }
 
-const LOCKED: &str = "another session repairs it right now";
+const LOCKED: &str = "another session is repairing it";
 
 async fn key(context: &mut Context<'_>, task: &Task<'_>) -> Result<Key> {
     let service = context.store.read(async |tx| {
@@ -190,7 +190,7 @@ async fn attempt(
         .await?;
     // Check this first. Otherwise our schema would refuse to record an effect that has already happened.
     if needs_approval && planned.is_none() {
-        let why = format!("the policy wants a second person for {}", request.action.name());
+        let why = format!("the policy requires approval for {}", request.action.name());
         return Ok(AttemptResult::refused(Refusal::new("awaiting-approval", why)));
     }
     let mut held = Held::default();
@@ -215,7 +215,7 @@ async fn attempt(
     match &mut attempted.refusal {
         Some(refusal) if attempted.tried.is_some() || cut_off => {
             if attempted.tried.is_none() {
-                refusal.why = format!("{CUT_OFF}, and is not made now: {}", refusal.why);
+                refusal.why = format!("{CUT_OFF}, and can't run now: {}", refusal.why);
             }
             let before = known.iter().find(|one| one.key == key.id());
             let left = before.map_or(State::Refused, RecordedRepair::left);
@@ -226,7 +226,7 @@ async fn attempt(
     Ok(attempted)
 }
 
-const CUT_OFF: &str = "it was cut off before its effect";
+const CUT_OFF: &str = "it was interrupted before it took effect";
 
 /// The held messages to take over from a repair that was interrupted before its effect.
 ///
@@ -243,7 +243,7 @@ async fn take_over_held(
     }
     for operation in held.operations() {
         context.console.note(&format!(
-            "messages of {} stay held, for it is {standing}; {} puts them back",
+            "the messages of {} are still held because it is {standing}; run {} to release them",
             cut_off.saga_id,
             command!("undo {operation}")
         ));
@@ -271,7 +271,7 @@ async fn confirm(
     begun: &RecordedRepair,
     questions: &mut Questions,
 ) -> Result<AttemptResult> {
-    let why = || begun.why.clone().unwrap_or_else(|| "nobody knows how far its last try came".to_owned());
+    let why = || begun.why.clone().unwrap_or_else(|| "can't tell how far the last attempt got".to_owned());
     let effect = match begun.state {
         State::Made => Effect::Made,
         State::CompensationFailed | State::Failed => Effect::Failed(why()),
@@ -358,7 +358,7 @@ async fn record_not_undone(
     if let Some(refusal) = context.store.start_repair(request, begin).await? {
         return Ok(AttemptResult { refusal: Some(refusal), before, ..AttemptResult::default() });
     }
-    let why = "the service's own compensation did not come to its end in time".to_owned();
+    let why = "the service's own compensation did not finish in time".to_owned();
     let standing = task.definition.standing(task.saga);
     let judged = judge(task.repair, &Effect::Failed(why), Some(standing), &before, true);
     Ok(AttemptResult {

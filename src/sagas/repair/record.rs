@@ -121,13 +121,13 @@ fn sentence(task: &Task<'_>, judged: &Judged) -> String {
     let why = judged.why.as_deref().unwrap_or_default();
     let saga_id = quote(&task.saga.saga_id);
     match (judged.state, task.repair) {
-        (State::Done, Repair::Compensate) => format!("compensated; the probes confirm it: {undone}"),
-        (State::Done, Repair::Complete) => format!("completed; the probes confirm it: {undone}"),
+        (State::Done, Repair::Compensate) => format!("compensated; confirmed by probes: {undone}"),
+        (State::Done, Repair::Complete) => format!("completed; confirmed by probes: {undone}"),
         (State::CompensationFailed, _) => format!(
-            "COMPENSATION_FAILED: {why}; undone: {undone}; remains: {remains}; {} tries it once more",
+            "COMPENSATION_FAILED: {why}; undone: {undone}; remaining: {remains}; retry with {}",
             command!("saga compensate {saga_id} --again")
         ),
-        (state, repair) => format!("{repair} is {}: {why}; remains: {remains}", state.name()),
+        (state, repair) => format!("{repair} is {}: {why}; remaining: {remains}", state.name()),
     }
 }
 
@@ -146,11 +146,11 @@ pub fn status(results: &[ItemResult]) -> ExitStatus {
 /// The error for an id that does not match exactly one saga.
 pub fn not_one(saga_id: &str, kinds: &[String]) -> Error {
     match kinds {
-        [] => Error::not_found(format!("no saga that the configuration knows has the id {saga_id}")),
+        [] => Error::not_found(format!("no configured saga has the id {saga_id}")),
         [kind, others @ ..] if others.iter().all(|other| other == kind) => {
-            Error::conflict(format!("the query of saga.{kind} gives several rows for {saga_id}"))
+            Error::conflict(format!("the saga.{kind} query returned several rows for {saga_id}"))
         }
-        kinds => Error::usage(format!("{saga_id} is the id of several sagas: {}", kinds.join(", ")))
-            .hint("name one kind with `--saga`"),
+        kinds => Error::usage(format!("{saga_id} matches several sagas: {}", kinds.join(", ")))
+            .hint("choose one with `--saga`"),
     }
 }

@@ -78,21 +78,21 @@ impl Task<'_> {
             return match proposal {
                 Proposal::Make(repair) if repair == self.repair => None,
                 Proposal::Make(_) | Proposal::NotUndone => {
-                    Some(Refusal::new("moved", "the participants say something else than before"))
+                    Some(Refusal::new("moved", "the participants' answers have changed"))
                 }
                 Proposal::Wait(why) | Proposal::Human(why) => Some(Refusal::new("not-proved", why)),
             };
         }
         if replies.is_empty() {
-            let why = format!("saga.{} has no probe, so that nothing could confirm it", self.definition.name);
+            let why = format!("saga.{} has no probe to confirm the result", self.definition.name);
             return Some(Refusal::new("not-configured", why));
         }
         if let Some((silent, why)) = replies.iter().find_map(|reply| Some((reply, reply.answer.why()?))) {
-            return Some(Refusal::new("not-proved", format!("{} does not tell: {why}", silent.probe)));
+            return Some(Refusal::new("not-proved", format!("{} is inconclusive: {why}", silent.probe)));
         }
         match self.repair {
             Repair::Compensate if standing == Standing::Compensating && !self.again() => {
-                let why = format!("the service compensates it itself ({AGAIN} overrides)");
+                let why = format!("the service is compensating it ({AGAIN} overrides)");
                 Some(Refusal::new("compensating", why))
             }
             Repair::Compensate
@@ -103,10 +103,10 @@ impl Task<'_> {
             }
             Repair::Compensate => None,
             Repair::Complete if standing.terminal() == Some(true) => {
-                Some(Refusal::new("at-its-end", format!("it is at its end already ({standing})")))
+                Some(Refusal::new("at-its-end", format!("it has already ended ({standing})")))
             }
             Repair::Complete => unproved(replies).map(|answer| {
-                let why = format!("not every effect is proved to be there just once: one is {answer}");
+                let why = format!("can't confirm that every effect happened exactly once: one is {answer}");
                 Refusal::new("not-proved", why)
             }),
         }
@@ -126,14 +126,15 @@ impl Task<'_> {
             let (repair, invariant, state) = (other.repair, &other.invariant, other.state.name());
             return refused(
                 "other-repair",
-                format!("another repair of it is open: {repair} for {invariant}, {state}"),
+                format!("another repair is open for this saga: {repair} for {invariant}, {state}"),
             );
         }
         let same = |other: &&&RecordedRepair| other.repair == self.repair && other.state == State::Done;
         if let Some(other) = others.iter().find(same).filter(|_| !self.again()) {
             let (actor, invariant) = (&other.actor, &other.invariant);
-            let why =
-                format!("{actor} repaired it like that already, for {invariant}; a person decides ({AGAIN})");
+            let why = format!(
+                "{actor} already ran this repair for {invariant}; an operator can repeat it with {AGAIN}"
+            );
             return refused("repaired", why);
         }
         let Some(own) = own.first().copied() else { return Ok(None) };
@@ -141,13 +142,14 @@ impl Task<'_> {
             Next::Nothing => refused(
                 "repaired",
                 format!(
-                    "{} did it already; for another --invariant a person may do it once more ({AGAIN})",
+                    "{} already ran this repair; an operator can repeat it for a different \
+                     --invariant with {AGAIN}",
                     own.actor
                 ),
             ),
             Next::Human if matches!(self.by, By::Job { .. }) => {
                 let why = own.why.as_deref().unwrap_or("it failed");
-                refused(own.state.name(), format!("{why}; a person has to finish it"))
+                refused(own.state.name(), format!("{why}; it must be finished manually"))
             }
             _ => Ok(Some(own)),
         }

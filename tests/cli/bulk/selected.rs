@@ -138,7 +138,7 @@ async fn filters_and_ids_give_the_same_warnings(db: TestDatabase) {
     let letter = DeadLetter::alone().message_type("Bulk.Lossy").body(json!({"orderId": "4711"}));
     let lossy = db.insert(letter).await;
     for (verb, kind, id, told) in [
-        (&["unpark"][..], "Bulk.Blocked", blocked, "still blocked by 1 row before it in its stream"),
+        (&["unpark"][..], "Bulk.Blocked", blocked, "still blocked by 1 row ahead of it in its stream"),
         (&["replay", "--allow-lossy"], "Bulk.Lossy", lossy, "its tenant scope is lost"),
     ] {
         let id = id.to_string();

@@ -83,7 +83,7 @@ async fn what_another_service_promoted_is_foreign(db: TestDatabase) {
             let everything =
                 [OUT_OF_ORDER, "--assume-own", "--allow-lossy", "--again", "--override-disposition"];
             let item = refused(&db, id, &everything, "foreign");
-            let expected = format!("it is another service's: promoted in service '{BILLING}'");
+            let expected = format!("it belongs to another service: promoted in service '{BILLING}'");
             assert_eq!(item["message"], json!(expected), "{table:?}");
         }
         assert_eq!(db.checksum_wh_tables().await, before, "{table:?}");

@@ -58,7 +58,8 @@ impl Verb for Editing {
             item.warnings.retain(|warning| warning != MAY_BE_DROPPED);
             if known.facts.table == Some(WorkTable::Outbox) {
                 item.warnings.push(
-                    "to a receiver the new id is another message: one that took the old one runs this one as well"
+                    "receivers treat the new id as a different message, so one that handled the \
+                     original will also handle this one"
                         .to_owned(),
                 );
             }
@@ -67,7 +68,8 @@ impl Verb for Editing {
             }
             let places = self.changed.len();
             let places = if places == 1 { "1 place".to_owned() } else { format!("{places} places") };
-            item.effect = format!("given up; with another body in {places} and a new id it {}", item.effect);
+            item.effect =
+                format!("given up; a copy with a new id and the body edited in {places} {}", item.effect);
         }
         Ok(planned)
     }
@@ -135,16 +137,19 @@ pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRul
     for item in planned {
         let Some(known) = &item.facts else { continue };
         if known.facts.table == Some(WorkTable::Perspective) {
-            let message = "a projection has no body of its own: it applies its event, which is history";
+            let message =
+                "a projection row has no body of its own; it applies its event, which can't be edited";
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && known.facts.table == Some(WorkTable::Inbox) {
-            let message = "only the service itself can put an inbox message back whole, and it takes none with another body";
+            let message =
+                "only the service can fully requeue an inbox message, and it doesn't accept an edited body";
             item.objections.push(Objection::new("service-only", message));
         } else if known.facts.details.body == Body::InEventStore {
-            let message = "its body is in the event store alone, and events are history";
+            let message = "its body exists only in the event store, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && known.facts.details.event.is_some() {
-            let message = "its event is in the event store, and the service would store the edited one beside it: projections would apply both";
+            let message = "its event is in the event store and the service would store the edited one too, so \
+             projections would apply both";
             item.objections.push(Objection::new("event-stored", message));
         }
     }

@@ -48,18 +48,18 @@ pub struct Options {
     #[command(flatten)]
     #[serde(skip)]
     pub overrides: Overrides,
-    /// After so many failures with the same error, a message needs --again
+    /// Require --again for messages that have failed this many times with the same error
     #[arg(long, value_name = "N", default_value_t = MAX_INCARNATIONS, value_parser = at_least(1_u32))]
     pub max_incarnations: u32,
-    /// Put messages at the end of their streams, not back at their places
+    /// Requeue messages at the end of their streams instead of at their original positions
     #[arg(long)]
     #[serde(default)]
     pub at_tail: bool,
-    /// Keep the priority of the message; otherwise it runs in the background (250)
+    /// Keep each message's priority instead of running it at background priority (250)
     #[arg(long)]
     #[serde(default)]
     pub restore_priority: bool,
-    /// Set the count of redeliveries to 0, so that the service does not take it for poison
+    /// Reset the redelivery count to 0 so that the service doesn't treat the message as poison
     #[arg(long)]
     #[serde(default)]
     pub reset_observations: bool,

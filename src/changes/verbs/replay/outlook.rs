@@ -36,8 +36,8 @@ impl Outlook {
         let flags: BTreeSet<&str> = decisive.iter().filter_map(|objection| objection.flag).collect();
         let unless = match flags.len() {
             0 => String::new(),
-            1 => format!("; {} replays it all the same", Vec::from_iter(flags).concat()),
-            _ => format!("; {} together replay it all the same", Vec::from_iter(flags).join(" ")),
+            1 => format!("; use {} to replay it anyway", Vec::from_iter(flags).concat()),
+            _ => format!("; use {} together to replay it anyway", Vec::from_iter(flags).join(" ")),
         };
         Self { goes_back: false, why: format!("{}{unless}", why.join("; ")) }
     }
@@ -45,9 +45,9 @@ impl Outlook {
     /// As a sentence without a full stop.
     pub fn sentence(&self) -> String {
         if self.goes_back {
-            format!("a replay is possible: it {}", self.why)
+            format!("it can be replayed, and {}", self.why)
         } else {
-            format!("a replay is refused: {}", self.why)
+            format!("it can't be replayed: {}", self.why)
         }
     }
 }

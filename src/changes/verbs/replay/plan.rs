@@ -217,7 +217,7 @@ fn ambiguous(named: Uuid, letters: &[Rc<DeadLetter>]) -> Planned<Item> {
         .collect();
     let candidates = candidates.join(", ");
     let message = format!(
-        "the message has open dead letters from several tables: name one, or use --table: {candidates}"
+        "the message has open dead letters from several tables; use --table or specify one of: {candidates}"
     );
     Planned::ambiguous(named, message)
 }
@@ -260,7 +260,7 @@ impl Planner<'_> {
         let Some(details) = self.details.get(&id).cloned() else {
             return Err(Error::new(
                 crate::error::ExitStatus::Conflict,
-                format!("dead letter {id} vanished while it was looked at"),
+                format!("dead letter {id} disappeared while it was being checked"),
             )
             .hint("try again"));
         };
@@ -278,7 +278,7 @@ impl Planner<'_> {
             habits: self.habits.get(&letter.message_type).cloned().unwrap_or_default(),
             ran: match table {
                 Some(table) => ran(table, stream_id.is_some(), &later),
-                None => (LaterRan::Unknown, "its table is not known".to_owned()),
+                None => (LaterRan::Unknown, "its table is unknown".to_owned()),
             },
             place: Place::Alone(self.alone(table, &details)),
             position: None,
@@ -388,22 +388,24 @@ impl Item {
     fn effect(&self) -> String {
         let facts = &self.facts;
         let mut effect = match facts.table {
-            _ if facts.handed_over => "goes to the service, which puts it back by itself".to_owned(),
+            _ if facts.handed_over => "goes to the service, which requeues it automatically".to_owned(),
             Some(WorkTable::Outbox) if facts.stream_id.is_some() => {
-                format!("goes back into the outbox, {}", facts.place.phrase())
+                format!("returns to the outbox, {}", facts.place.phrase())
             }
-            Some(WorkTable::Outbox) => "goes back into the outbox; it has no stream".to_owned(),
+            Some(WorkTable::Outbox) => "returns to the outbox without a stream".to_owned(),
             Some(WorkTable::Inbox) => {
-                format!("goes back into the inbox with received_at {}", facts.place.at().rfc3339())
+                format!("returns to the inbox with received_at {}", facts.place.at().rfc3339())
             }
-            Some(WorkTable::Perspective) => {
-                "goes back into its projection at the place of its event".to_owned()
-            }
+            Some(WorkTable::Perspective) => "returns to its projection at its event's position".to_owned(),
             None => return String::new(),
         };
         let given_up = facts.choice.others.len();
         if given_up > 0 && unrecovered(&facts.choice.chosen.letter) {
-            let what = if given_up == 1 { "dead letter of it is" } else { "dead letters of it are" };
+            let what = if given_up == 1 {
+                "dead letter for this message is"
+            } else {
+                "dead letters for this message are"
+            };
             effect.push_str(&format!("; {given_up} other {what} given up"));
         }
         let lost: Vec<&str> = self.restoration.truly_lost().collect();

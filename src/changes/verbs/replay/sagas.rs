@@ -22,7 +22,7 @@ pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&
     if options.overrides.include_closed_sagas {
         return Ok(&settings.sagas.shown().value);
     }
-    Ok(&settings.sagas.known("which sagas are closed, whose messages must not run again")?.value)
+    Ok(&settings.sagas.known("which sagas have ended (their messages must not run again)")?.value)
 }
 
 /// Finds the sagas of the messages, by dead letter.

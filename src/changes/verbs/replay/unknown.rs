@@ -39,7 +39,7 @@ impl UnknownIds {
         let message = match (other, self.table) {
             (Some(other), _) => format!("no dead letter has this id: {}", other.sentence(named, "")),
             (None, Some(table)) => {
-                format!("no dead letter from the {table} has this id or a message with this id")
+                format!("no dead letter from the {table} has this id or message id")
             }
             (None, None) => nowhere(named),
         };

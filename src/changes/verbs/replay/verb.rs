@@ -54,9 +54,9 @@ pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
     for name in planned {
         if !sagas.iter().any(|saga| saga.name == name) {
             let message =
-                format!("the plan looked at the sagas of {name}, of which this configuration says nothing");
+                format!("the plan checked {name} sagas, but the current configuration doesn't define them");
             return Err(Error::config(message).hint(format!(
-                "write the section [saga.{name}] into the configuration file, as it was for the plan"
+                "add the [saga.{name}] section that was used for the plan to the configuration file"
             )));
         }
     }
@@ -123,7 +123,8 @@ impl Verb for Replaying {
         let wait = exact(longest_wait(count as u64));
         for item in planned.iter_mut().filter(|item| handed_over(item)) {
             item.warnings.push(format!(
-                "the service takes it back within {wait} unless it is busy, and puts it behind what waits in its stream"
+                "the service will requeue it within {wait} unless it is busy, behind any messages \
+                 waiting in its stream"
             ));
         }
     }

@@ -31,22 +31,22 @@ pub fn check(id: Uuid, found: &Operation) -> Result<(UndoMethod, Action)> {
         return Err(Error::new(
             ExitStatus::Conflict,
             format!(
-                "the {} has not ended yet: {} of {} are left to do",
+                "the {} has not finished: {} of {} remaining",
                 found.action,
                 found.pending,
                 items(found.tally().matched())
             ),
         )
-        .hint(format!("{} goes on with it where it was interrupted", command!("operation resume {id}")))
+        .hint(format!("run {} to resume it", command!("operation resume {id}")))
         .hint(format!(
-            "or end it with {}, and take back what it did with {}",
+            "or cancel it with {}, then undo its changes with {}",
             command!("operation cancel {id}"),
             command!("undo {id}")
         )));
     }
     let action = found.action().ok_or_else(|| {
-        Error::new(ExitStatus::Schema, format!("this program cannot take back '{}'", found.action))
-            .hint("use the version of the program that did it")
+        Error::new(ExitStatus::Schema, format!("this version of whizbang can't undo '{}'", found.action))
+            .hint("use the version that made the change")
     })?;
     let method = UndoMethod::of(action).ok_or_else(|| cannot_undo(action, id, &found.parameters))?;
     Ok((method, action))
@@ -64,8 +64,8 @@ pub fn undoing(parameters: &Value) -> Result<Undoing> {
     let UndoOptions { operation, undoes, max_attempts } = recorded::options(parameters)?;
     let action = undoes.parse().ok();
     let options = action.and_then(|action| Options::new(operation, action));
-    let options =
-        options.ok_or_else(|| Error::schema("this program does not know what the plan is to take back"))?;
+    let options = options
+        .ok_or_else(|| Error::schema("this version of whizbang can't tell what the plan should undo"))?;
     Ok(Undoing::new(Options {
         reset_attempts: was_given(parameters, cap::RESET),
         max_attempts: max_attempts.unwrap_or(options.max_attempts),
@@ -93,66 +93,68 @@ impl Options {
 fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
     let (why, instead) = match action {
         Action::Purge => (
-            "what it deleted has a way back of its own",
-            format!("{} brings it back from the record", command!("dlq restore {id}")),
+            "deleted dead letters are restored with a separate command",
+            format!("run {} to restore them from the audit log", command!("dlq restore {id}")),
         ),
         Action::Erase => {
-            ("it kept no copy", format!("{} shows what was erased", command!("audit show {id}")))
+            ("no copy was kept", format!("{} shows what was erased", command!("audit show {id}")))
         }
         Action::Restore => (
-            "it brought back what is finished, which a purge deletes",
-            format!("delete it again with {}", command!("dlq purge --older-than ..")),
+            "it restored finished dead letters, which are removed with a purge",
+            format!("delete them again with {}", command!("dlq purge --older-than ..")),
         ),
         Action::Undo => (
-            "what it took back is done again by the command that did it first",
+            "it is itself an undo",
             undone_operation(parameters).map_or_else(
                 || format!("{} shows what was done", command!("audit list")),
                 |first| {
                     let show = command!("audit show {first}");
-                    format!("{show} tells what was done first: run that command again")
+                    format!("find the original command with {show}, then run it again")
                 },
             ),
         ),
         Action::Compensate | Action::Complete | Action::Reconcile => (
-            "what it did is the service's own, and nothing here knows how that is taken back",
-            format!("{} tells what was done", command!("audit show {id}")),
+            "the changes were made by the service, and whizbang doesn't know how to reverse them",
+            format!("{} shows what was done", command!("audit show {id}")),
         ),
         Action::Policy => (
-            "a rule holds until it is set anew",
+            "a rule stays in effect until it is changed",
             format!(
                 "{} lists the rules, and {} changes them",
                 command!("policy show"),
                 command!("policy set replay --over 1000")
             ),
         ),
-        Action::Look => {
-            ("it changed nothing", format!("{} tells which messages were seen", command!("audit show {id}")))
-        }
+        Action::Look => (
+            "it changed nothing",
+            format!("{} shows which messages were viewed", command!("audit show {id}")),
+        ),
         Action::Prune => (
-            "the images are gone; the record of what was done to which message is not",
-            format!("{} tells what was done, by whom and why", command!("audit list")),
+            "the saved rows were deleted, but the audit log still lists each change and its messages",
+            format!("{} shows what was done, by whom and why", command!("audit list")),
         ),
         Action::Runbook => (
-            "each of its steps is a change of its own",
-            format!("{} lists them; take back the last one first", command!("audit list")),
+            "each step is a separate change",
+            format!("list them with {}, then undo them in reverse order", command!("audit list")),
         ),
         Action::Acknowledge => {
             let name = parameters["check"].as_str().unwrap_or("NAME");
             (
-                "it ends by itself",
+                "it expires automatically",
                 format!("{} ends it now", command!("check --ack {name} --until +1s --reason '..'")),
             )
         }
         Action::Migrate => (
-            "schema whizbang_operator holds the record of all changes, this one too, and is only built on",
-            "restore a backup of the database where it has to go".to_owned(),
+            "the `whizbang_operator` schema holds the audit log, including this change, and only migrates forward",
+            "to remove it, restore a database backup".to_owned(),
         ),
-        _ => {
-            ("it only added to the record", format!("{} tells what was decided", command!("audit show {id}")))
-        }
+        _ => (
+            "it only added an entry to the audit log",
+            format!("{} shows what was decided", command!("audit show {id}")),
+        ),
     };
     let name = action.name();
-    Error::new(ExitStatus::Conflict, format!("'{name}' cannot be taken back: {why}")).hint(instead)
+    Error::new(ExitStatus::Conflict, format!("'{name}' can't be undone: {why}")).hint(instead)
 }
 
 /// How an action is undone.

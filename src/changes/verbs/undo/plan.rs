@@ -64,7 +64,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
     let drift = Drift::read(tx, chosen.iter().flatten(), options).await?;
     let pruned = retained::pruned(tx, options.operation).await?;
     let planned = ids.iter().zip(chosen).map(|(&id, done)| {
-        let unknown = || Planned::unknown(id, "the operation did nothing to it");
+        let unknown = || Planned::unknown(id, "the operation did not change it");
         let Some(done) = done else { return unknown() };
         if !done.has_image && options.method != UndoMethod::Remove && pruned.is_none() {
             return unknown();
@@ -73,7 +73,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
         let mut item = drift.judge(id, done, table, options);
         if let Some(pruned) = pruned.filter(|_| item.facts.as_ref().is_some_and(|item| !item.done.has_image))
         {
-            let message = format!("its row before and after was {pruned}");
+            let message = format!("its saved row was {pruned}");
             item.objections = vec![Objection::new("pruned", message)];
         }
         item
@@ -168,11 +168,11 @@ async fn warn_of_what_stays(
     let rewinds = undo::rewinds(tx, operation, &projections).await?;
     for item in planned {
         if item.facts.as_ref().is_some_and(|item| rewinds.contains(&item.done.ordinal)) {
-            item.warnings.push("its projection rewinds to its event all the same".to_owned());
+            item.warnings.push("its projection will still rewind to its event".to_owned());
         }
         if item.facts.as_ref().is_some_and(|item| added.contains(&item.done.ordinal)) {
             item.warnings.push(
-                "its event stays in the event store: the service added it when the message came back"
+                "its event stays in the event store, where the service added it when the message was requeued"
                     .to_owned(),
             );
         }
@@ -229,7 +229,7 @@ impl Drift {
         let letter = self.letters.get(&done.ordinal);
         let letter_here = letter.is_some_and(|letter| letter.here);
         let objection = if done.undone {
-            Some(Objection::new("already-undone", "it was taken back already"))
+            Some(Objection::new("already-undone", "it has already been undone"))
         } else {
             moved_on(&done, table, row, letter, options)
         };
@@ -267,17 +267,18 @@ fn moved_on(
     let moved = |what: String| Some(Objection::new("moved-on", what));
     let differs = |what: &str, changed: &RowDifference| {
         (!changed.columns.is_empty())
-            .then(|| format!("{what} changed since: other {}", changed.columns.join(", ")))
+            .then(|| format!("{what} has changed since then (different {})", changed.columns.join(", ")))
     };
     if !matches!(options.method, UndoMethod::Row | UndoMethod::TakeOut) && !done.has_left {
         return Some(Objection::new(
             "not-recorded",
-            "an older version of this program did it, which did not record how it left the dead letter",
+            "it was changed by an older version of whizbang, which did not record the dead letter's \
+             resulting state",
         ));
     }
     if done.handed_over {
         let as_left = letter.is_some_and(|letter| letter.here && letter.columns.is_empty());
-        return if as_left { None } else { moved("the service has come to it since".to_owned()) };
+        return if as_left { None } else { moved("the service has picked it up since then".to_owned()) };
     }
     let table = table.name();
     match (options.method, row) {
@@ -290,13 +291,13 @@ fn moved_on(
             return moved(differs("its row", row)?);
         }
         (UndoMethod::PutBack, Some(row)) if row.here => {
-            return moved(format!("its message is in the {table} again"));
+            return moved(format!("its message is back in the {table}"));
         }
         _ => {}
     }
     match (options.method, letter) {
         (UndoMethod::PutBack | UndoMethod::Letter | UndoMethod::Remove, Some(letter)) if !letter.here => {
-            moved("its dead letter is gone".to_owned())
+            moved("its dead letter no longer exists".to_owned())
         }
         (UndoMethod::Row, _) | (_, None) => None,
         // If the service has deleted the dead letter since, it is recreated.
@@ -310,15 +311,15 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options
     match options.method {
         UndoMethod::Row => {
             let schedule = match done.row.as_ref().and_then(|row| row.scheduled_for) {
-                None => "without a schedule".to_owned(),
+                None => "not scheduled".to_owned(),
                 Some(Instant::Infinity) => "parked".to_owned(),
                 Some(time) => format!("scheduled for {}", time.rfc3339()),
             };
             format!("{schedule}, as before the {action}")
         }
-        UndoMethod::PutBack => format!("back in the {table}, its dead letter removed"),
+        UndoMethod::PutBack => format!("returned to the {table} and its dead letter removed"),
         UndoMethod::TakeOut if done.handed_over => {
-            "withdrawn from the service, its dead letter as before".to_owned()
+            "withdrawn from the service and its dead letter restored".to_owned()
         }
         UndoMethod::TakeOut | UndoMethod::Unsend if letter_here => {
             let what = if options.method == UndoMethod::Unsend {
@@ -326,13 +327,15 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options
             } else {
                 String::new()
             };
-            format!("{what}out of the {table} again, its dead letter as before")
+            format!("{what}removed from the {table} and its dead letter restored")
         }
         UndoMethod::TakeOut | UndoMethod::Unsend => {
-            format!("out of the {table} again, its dead letter, which the service has deleted, made anew")
+            format!(
+                "removed from the {table} and its dead letter recreated, because the service had deleted it"
+            )
         }
-        UndoMethod::Letter => format!("its dead letter as before the {action}"),
-        UndoMethod::Remove => "its dead letter removed again".to_owned(),
+        UndoMethod::Letter => format!("dead letter restored to its state before the {action}"),
+        UndoMethod::Remove => "dead letter removed".to_owned(),
     }
 }
 
