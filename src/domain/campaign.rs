@@ -85,34 +85,34 @@ impl Cohort {
         let running = self.campaign.as_ref().filter(|_| self.is_running())?;
         let what = match (probe, running.verdict) {
             (true, CampaignVerdict::Pending) => {
-                "it is one of the probes of a canary campaign that the service runs for this error, whose verdict the replay may falsify"
+                "it is a probe in the service's canary campaign for this error, and replaying it may skew the campaign's verdict"
             }
             _ => {
-                "the service runs a canary campaign for this error, and may put the same messages back by itself"
+                "the service is running a canary campaign for this error and may requeue the same messages itself"
             }
         };
-        Some(format!("{what}: {} shows it", command!("dlq campaigns")))
+        Some(format!("{what}; see {}", command!("dlq campaigns")))
     }
 
     /// Describes the campaign's state and its next step.
     pub fn sentence(&self) -> String {
         let Self { campaign, held, .. } = self;
         let Some(campaign) = campaign else {
-            return "held; the service tries some of them out when a new build starts".to_owned();
+            return "held; the service will retry a sample when a new build starts".to_owned();
         };
         let Campaign { probes, succeeded, failed, wave, .. } = campaign;
         let counted = format!("{succeeded} of {probes} probes succeeded, {failed} failed");
         match campaign.verdict {
-            CampaignVerdict::Pending => format!("trying some out: {counted} so far"),
+            CampaignVerdict::Pending => format!("retrying a sample: {counted} so far"),
             CampaignVerdict::Pass if *held > 0 => {
-                format!("{counted}; the service releases the rest in waves, wave {wave} is under way")
+                format!("{counted}; the service is releasing the rest in waves (now on wave {wave})")
             }
-            CampaignVerdict::Pass => format!("{counted}; none is held any more"),
+            CampaignVerdict::Pass => format!("{counted}; none are still held"),
             CampaignVerdict::Fail | CampaignVerdict::Mixed if *held > 0 => {
-                format!("{counted}; the rest stays held until somebody acts")
+                format!("{counted}; the rest stay held until an operator acts")
             }
-            CampaignVerdict::Fail | CampaignVerdict::Mixed => format!("{counted}; none is held any more"),
-            CampaignVerdict::Unknown(number) => format!("{counted}; its verdict {number} is not known"),
+            CampaignVerdict::Fail | CampaignVerdict::Mixed => format!("{counted}; none are still held"),
+            CampaignVerdict::Unknown(number) => format!("{counted}; unknown verdict {number}"),
         }
     }
 }

@@ -136,7 +136,7 @@ impl Action {
             Self::Restore => "restored",
             Self::Edit => "edited",
             Self::Import => "imported",
-            Self::Undo => "taken back",
+            Self::Undo => "undone",
             Self::Prune => "pruned",
             _ => "done",
         }

@@ -40,7 +40,7 @@ pub enum OtherId {
 /// The message for an id that is found nowhere. Only columns with an index are searched.
 pub fn nowhere(id: Uuid) -> String {
     format!(
-        "no message and no dead letter has this id. Looked through: dead letters, outbox, inbox, projections, events, streams and the record of changes. {} also looks inside of messages",
+        "no message or dead letter has this id (searched dead letters, outbox, inbox, projections, events, streams and the audit log); run {} to search message contents too",
         command!("find {id}")
     )
 }
@@ -77,52 +77,58 @@ impl OtherId {
             Self::Message { tables } => {
                 let tables: Vec<&str> = tables.iter().map(|table| table.name()).collect();
                 format!(
-                    "{id} is not dead: it is in the {}; {} shows it",
+                    "{id} is in the {}, not a dead letter; see {}",
                     tables.join(" and the "),
                     of(command!("message show {id}"))
                 )
             }
             Self::Stream => format!(
-                "{id} is a stream: {} says why it does not move, {} lists its dead letters",
+                "{id} is a stream; run {} to see what blocks it, or {} to list its dead letters",
                 of(command!("stream blocked {id}")),
                 of(command!("dlq list --stream {id}"))
             ),
             Self::Operation => {
-                format!("{id} is an operation: {} shows what it did", of(command!("audit show {id}")))
+                format!("{id} is an operation; run {} to see what it did", of(command!("audit show {id}")))
             }
             Self::Schedule { stream: Some(stream) } => {
                 format!(
-                    "{id} is a schedule: {} shows the stream of its occurrences",
+                    "{id} is a schedule; run {} to see its occurrences",
                     of(command!("stream show {stream}"))
                 )
             }
             Self::Schedule { stream: None } => {
-                format!("{id} is a schedule without stream: ask with the id of one of its occurrences")
+                format!("{id} is a schedule without a stream; use the id of one of its occurrences")
             }
             Self::Instance { host_name, last_heartbeat_at, live } => {
-                let live = if *live { "alive" } else { "counted as gone" };
+                let live = if *live { "alive" } else { "presumed gone" };
                 format!(
-                    "{id} is an instance of the service, {live}, on host {host_name}, last heard of at {}: no command takes it, {} tells how many are alive",
+                    "{id} is a service instance ({live}) on host {host_name}, last seen at {}; no command takes an instance id, but {} shows how many are running",
                     last_heartbeat_at.rfc3339(),
                     of(command!("overview"))
                 )
             }
             Self::Recorded { message } => {
                 let what = if *message == id {
-                    "a message that operations were about".to_owned()
+                    "a message that appears in the audit log".to_owned()
                 } else {
-                    format!("known from the record as a dead letter of message {message}")
+                    format!("listed in the audit log as a dead letter of message {message}")
                 };
-                format!("{id} is {what}: {} tells what became of it", of(command!("message show {message}")))
+                format!(
+                    "{id} is {what}; run {} to see what happened to it",
+                    of(command!("message show {message}"))
+                )
             }
             Self::Event { items } if items.is_empty() => {
-                format!("{id} is an event: {} shows what became of it", of(command!("message show {id}")))
+                format!(
+                    "{id} is an event; run {} to see what happened to it",
+                    of(command!("message show {id}"))
+                )
             }
             Self::Event { items } => {
                 let items: Vec<String> =
                     items.iter().map(|(perspective, item)| format!("{perspective} {item}")).collect();
                 format!(
-                    "{id} is an event; what projections have of it: {}; {} shows its dead letters too",
+                    "{id} is an event (projection items: {}); run {} to see its dead letters too",
                     items.join(", "),
                     of(command!("message show {id}"))
                 )

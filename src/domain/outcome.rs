@@ -51,13 +51,13 @@ impl Fate {
     /// The wording for people.
     pub const fn label(self) -> &'static str {
         match self {
-            Self::DeadAgain => "died again",
-            Self::Refused => "not taken back by the service",
-            Self::Failing => "failed again and waits for its next try",
+            Self::DeadAgain => "dead-lettered again",
+            Self::Refused => "not requeued by the service",
+            Self::Failing => "failed again and waiting for a retry",
             Self::Waiting => "still waiting",
             Self::Processed => "processed",
-            Self::Settled => "gone from the queue without a new failure",
-            Self::MaybeDeleted => "perhaps deleted unhandled",
+            Self::Settled => "left the queue without a new failure",
+            Self::MaybeDeleted => "possibly deleted without being handled",
         }
     }
 }

@@ -122,7 +122,7 @@ impl PolicyStep {
                 // Since September 2026 each failure doubles the pause (facts §2).
                 let pause = match policy.cooldown {
                     Duration::ZERO => String::new(),
-                    cooldown => format!(", at least {} after the one before", exact(cooldown)),
+                    cooldown => format!(", at least {} after the previous one", exact(cooldown)),
                 };
                 let restored = match reason {
                     FailureReason::AWAITING_RESTORE => " once its stream is restored",
@@ -130,22 +130,22 @@ impl PolicyStep {
                 };
                 let end = match policy.end {
                     EndState::Held => "holds it for review",
-                    EndState::GivenUp => "gives it up for good",
+                    EndState::GivenUp => "gives it up permanently",
                 };
                 format!(
-                    "the service puts it back by itself{restored}: try {attempt} of {} for {reason}{pause}; if the last one fails, it {end}",
+                    "the service will requeue it automatically{restored} (attempt {attempt} of {} for {reason}{pause}); if the last attempt fails, the service {end}",
                     policy.max_attempts
                 )
             }
             Self::End { policy } => {
                 let end = match policy.end {
                     EndState::Held => "holds it for review",
-                    EndState::GivenUp => "gives it up for good",
+                    EndState::GivenUp => "gives it up permanently",
                 };
                 let why = match policy.max_attempts {
-                    0 => format!("it never puts back what died of {reason}"),
-                    1 => format!("its one try for {reason} is used up"),
-                    max => format!("its {max} tries for {reason} are used up"),
+                    0 => format!("it never retries messages that failed with {reason}"),
+                    1 => format!("its only retry for {reason} has been used"),
+                    max => format!("all {max} retries for {reason} have been used"),
                 };
                 format!("the service {end}: {why}")
             }
@@ -225,19 +225,19 @@ mod tests {
         let say = |reason, attempts| next_step(reason, attempts).sentence(reason);
         assert_eq!(
             say(FailureReason::TRANSPORT_EXCEPTION, 1),
-            "the service puts it back by itself: try 2 of 3 for transport-exception, at least 1h after the one before; if the last one fails, it gives it up for good"
+            "the service will requeue it automatically (attempt 2 of 3 for transport-exception, at least 1h after the previous one); if the last attempt fails, the service gives it up permanently"
         );
         assert_eq!(
             say(FailureReason::LEASE_EXPIRED, 0),
-            "the service puts it back by itself: try 1 of 5 for lease-expired; if the last one fails, it gives it up for good"
+            "the service will requeue it automatically (attempt 1 of 5 for lease-expired); if the last attempt fails, the service gives it up permanently"
         );
         assert_eq!(
             say(FailureReason::MAX_ATTEMPTS_EXCEEDED, 1),
-            "the service holds it for review: its one try for max-attempts-exceeded is used up"
+            "the service holds it for review: its only retry for max-attempts-exceeded has been used"
         );
         assert_eq!(
             say(FailureReason::VALIDATION_ERROR, 0),
-            "the service holds it for review: it never puts back what died of validation-error"
+            "the service holds it for review: it never retries messages that failed with validation-error"
         );
     }
 }

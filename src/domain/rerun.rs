@@ -81,7 +81,7 @@ pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
 /// Objects to bringing back anything of a purged stream, even as a dead letter.
 pub fn purged(at: Instant) -> Objection {
     let message = format!(
-        "its stream was purged at {}; {} deletes what is left of it",
+        "its stream was purged at {}; run {} to delete the remaining data",
         at.rfc3339(),
         command!("stream erase --all")
     );
@@ -95,11 +95,11 @@ pub fn purged(at: Instant) -> Objection {
 pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Objection> {
     match later {
         LaterRan::Yes => {
-            let message = format!("later messages of its stream ran already: {evidence}");
+            let message = format!("newer messages in its stream have already run: {evidence}");
             Some(Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message))
         }
         LaterRan::Unknown if route == Route::Replay => {
-            let message = format!("later messages of its stream may have run already: {evidence}");
+            let message = format!("newer messages in its stream may have already run: {evidence}");
             Some(Objection::ask(ALLOW_OUT_OF_ORDER, "order-unknown", message))
         }
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,

@@ -103,7 +103,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     // On a terminal a yes at the prompt is enough.
     let words = ["replay", &letter.to_string(), "--reason", "the cause is mended"].map(str::to_owned);
     let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
-    terminal.expect("may have run already");
+    terminal.expect("may have already run");
     terminal.expect("replay 1 of 1?");
     terminal.send("y\r");
     let output = terminal.finish();
