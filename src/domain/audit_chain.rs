@@ -21,13 +21,13 @@ pub struct Link<'a> {
 pub enum Break {
     #[error("the record is missing")]
     Missing,
-    #[error("it does not continue the record before it")]
+    #[error("it doesn't link to the previous record")]
     PreviousHash,
-    #[error("its hash is not the hash of its body: one of the two was changed")]
+    #[error("its hash doesn't match its body, so one of them was changed")]
     Hash,
     #[error("its body is not JSON")]
     Body,
-    #[error("the head of the chain names another end: records were cut off, added or replaced")]
+    #[error("the chain head doesn't match the last record, so records were removed, added or replaced")]
     Head,
 }
 

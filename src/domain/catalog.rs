@@ -51,7 +51,7 @@ const fn local(path: &'static str) -> Declaration {
 /// All commands by topic, in the order of `help all`.
 pub const TOPICS: &[(&str, &[Declaration])] = &[
     (
-        "See what is wrong",
+        "Diagnose problems",
         &[
             reads("overview").merges("overview"),
             reads("find").merges("found"),
@@ -72,7 +72,7 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
         ],
     ),
     (
-        "Put it right",
+        "Fix problems",
         &[
             reads("dlq list").merges("dead-letters"),
             reads("dlq due").merges("due-dead-letters"),
@@ -123,7 +123,7 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
         ],
     ),
     (
-        "Record and approval",
+        "Audit and approval",
         &[
             reads("operation list").merges("operations"),
             reads("operation show"),

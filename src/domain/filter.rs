@@ -72,9 +72,8 @@ impl MessageFilter {
     /// A hint for an empty result that may be due to a mistake in the filter.
     pub fn note_when_nothing_found(&self) -> Option<&'static str> {
         WhereClause::note_when_nothing_found(&self.conditions).or_else(|| {
-            (!self.stream_ids.is_empty()).then_some(
-                "nothing of such a stream was found; --stream takes the id of a stream, not that of a message",
-            )
+            (!self.stream_ids.is_empty())
+                .then_some("no such stream was found; --stream takes a stream id, not a message id")
         })
     }
 
@@ -156,7 +155,7 @@ impl FromStr for Attempts {
     /// `10`, `=10`, `>=10`, `>10`, `<=10` or `<10`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let digits = text.trim_start_matches(['<', '>', '=']);
-        let wrong = || "write a number, or one after >=, >, <= or <, as in `>=10`".to_owned();
+        let wrong = || "expected a number, optionally preceded by >=, >, <= or <, such as `>=10`".to_owned();
         let number: i32 = digits.trim().parse().map_err(|_| wrong())?;
         if number < 0 {
             return Err(wrong());

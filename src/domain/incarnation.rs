@@ -52,31 +52,29 @@ impl DeadLetter {
         match next {
             Next::Done => "nothing; it was recovered".to_owned(),
             Next::GivenUp => "nothing; it was given up".to_owned(),
-            Next::Held => "nothing; it is held until an operator acts, also over a deploy".to_owned(),
+            Next::Held => "nothing; it is held until an operator acts, even after a deploy".to_owned(),
             Next::HeldUntilDeploy => format!(
                 "held until the next deploy, which makes it due again; then {}",
                 self.policy_sentence()
             ),
             Next::HeldUntilCampaign => {
-                "held until an operator or a canary campaign acts, also over a deploy".to_owned()
+                "held until an operator or a canary campaign acts, even after a deploy".to_owned()
             }
             Next::Interrupted => format!(
-                "nothing; its recovery began and did not end, and the service puts back only what is pending; \
-                 {} makes it pending again",
+                "nothing; its recovery never finished, and the service only requeues pending dead letters (run {} to make it pending again)",
                 command!("dlq retry-by-service {}", self.dead_letter_id).of(service)
             ),
             Next::InQueue => {
-                "nothing; its message was put back into its queue, and this is settled once the service has handled it"
+                "nothing; the message was requeued, and this dead letter will be settled once the service has handled it"
                     .to_owned()
             }
             Next::Service(_) => self.policy_sentence(),
             Next::Unknown if SourceTable::from_wh_name(&self.source_table).is_none() => format!(
-                "not known: its source table, '{}', is not; a service that does not know it either cannot recover it, \
-                 and leaves it recovering",
+                "unknown: whizbang doesn't recognize the source table '{}'; if the service doesn't either, the dead letter stays in the recovering state",
                 self.source_table
             ),
             Next::Unknown => {
-                format!("not known: no rule is known for {}", self.recovery_status)
+                format!("unknown: whizbang has no rule for {}", self.recovery_status)
             }
         }
     }
@@ -91,19 +89,18 @@ pub fn scan_note(rules: RecoveryRules) -> String {
     let every = super::tools::duration::exact(SCAN_INTERVAL);
     // Services with campaigns take a larger batch after each successful scan.
     let most = match rules.sweep_keeps_held {
-        true => "50 at first, up to 2000 while that goes well, 20 while it is busy",
-        false => "200 at the most",
+        true => "50 at first, up to 2000 if they succeed, 20 while the service is busy",
+        false => "up to 200",
     };
     let rests = match rules.sweep_keeps_held {
-        true => "; when most of them fail again three times in a row, it rests for 1h",
+        true => ". If most of them fail again three times in a row, it pauses for 1h",
         false => "",
     };
     let (loses, except) = match rules.follows_message {
-        true => ("its place in the stream", ", except in the inbox"),
-        false => ("scope, priority and its place in the stream", ""),
+        true => ("its position in the stream", " except in the inbox"),
+        false => ("its scope, priority and position in the stream", ""),
     };
     format!(
-        "the service looks every {every} for dead letters that are due, and puts them back: {most}{rests}. A message loses {loses} \
-         that way, which `replay` keeps{except}"
+        "the service requeues due dead letters every {every} ({most}){rests}. A message requeued this way loses {loses}, which `replay` preserves{except}"
     )
 }

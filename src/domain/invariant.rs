@@ -63,7 +63,7 @@ macro_rules! words {
             fn from_str(word: &str) -> Result<Self, String> {
                 let found = Self::ALL.into_iter().find(|one| one.name() == word);
                 found.ok_or_else(|| {
-                    format!("not one of {}", Self::ALL.map(Self::name).join(", "))
+                    format!("expected one of {}", Self::ALL.map(Self::name).join(", "))
                 })
             }
         }
@@ -119,9 +119,14 @@ impl From<BuiltIn> for Invariant {
 pub fn bad_name(name: &str) -> Option<&'static str> {
     let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '.');
     if name.is_empty() || name.len() > 100 || name.starts_with('-') || !name.chars().all(plain) {
-        return Some("not a name: give up to 100 letters, digits, `-`, `_` and `.`, no `-` first");
+        return Some(
+            "invalid name; use up to 100 letters, digits, `-`, `_` and `.`, and don't start with `-`",
+        );
     }
-    BuiltIn::ALL.iter().any(|known| known.name() == name).then_some("the name of a built-in invariant")
+    BuiltIn::ALL
+        .iter()
+        .any(|known| known.name() == name)
+        .then_some("this name is reserved for a built-in invariant")
 }
 
 /// An invariant of the service's own tables.
@@ -187,30 +192,29 @@ impl BuiltIn {
     /// The rule as a sentence. Violations are keyed by message id unless the sentence says otherwise.
     pub const fn rule(self) -> &'static str {
         match self {
-            Self::InboxWithoutState => "every inbox row has its state row, without which nothing claims it",
+            Self::InboxWithoutState => "every inbox row has the state row that it needs to be claimed",
             Self::RecoveredButNowhere => {
-                "what a recovered dead letter let run has run or waits: no projection without a trace of the event since, \
-                 no inbox row gone whose type nobody handles"
+                "every recovered message has run or is queued: its projection shows a trace of the event since recovery, and no inbox row of an unhandled type has disappeared"
             }
             Self::DeadLetterInTwoPlaces => {
-                "no dead letter is in public as well as in the service's schema, unless it is recovered in both; the key is the dead letter"
+                "no dead letter exists in both public and the service's schema, unless it is recovered in both; findings are keyed by dead letter"
             }
             Self::LeaseOfGoneInstance => {
-                "every lease is of an instance that is there, or ran out less than 10 minutes ago"
+                "every lease belongs to an existing instance or expired less than 10 minutes ago"
             }
             Self::PerspectiveEventWithoutEvent => {
-                "every waiting perspective event has its event in the event store, 5 minutes after it came at the latest"
+                "every queued perspective event has its event in the event store within 5 minutes of arriving"
             }
-            Self::ParkedPastUntil => "a row parked until a time is claimed within 5 minutes of it",
+            Self::ParkedPastUntil => "a row parked until a set time is claimed within 5 minutes of that time",
             Self::TwoUnrecoveredIncarnations => {
-                "a message has one dead letter at the most that may still run, else the service runs it twice"
+                "each message has at most one dead letter that can still run, so the service can't run it twice"
             }
-            Self::PastCapWithoutError => "a row that was claimed more than 10 times has reported an error",
-            Self::StreamBlockedForEver => {
-                "no stream is stuck behind a scheduled message that must run only once and failed"
+            Self::PastCapWithoutError => {
+                "every row that was claimed more than 10 times has reported an error"
             }
+            Self::StreamBlockedForEver => "no stream is stuck behind a failed at-most-once scheduled message",
             Self::InboxAboutToBeDeleted => {
-                "no inbox row waits until a day before the service deletes it unread"
+                "no unprocessed inbox row is within a day of being deleted by the service"
             }
         }
     }
@@ -218,18 +222,20 @@ impl BuiltIn {
     /// Suggests the command that deals with the violation `key` in `service`.
     pub fn remedy(self, key: &str, service: &str) -> String {
         let (command, effect) = match self {
-            Self::InboxWithoutState => ("retry", "gives it its state row"),
+            Self::InboxWithoutState => ("retry", "creates the missing state row"),
             Self::RecoveredButNowhere | Self::TwoUnrecoveredIncarnations => {
-                ("message show", "shows what is known of it")
+                ("message show", "shows the details")
             }
-            Self::DeadLetterInTwoPlaces => ("dlq show", "shows both"),
+            Self::DeadLetterInTwoPlaces => ("dlq show", "shows both copies"),
             Self::LeaseOfGoneInstance => ("release-lease", "clears the lease"),
             Self::PerspectiveEventWithoutEvent | Self::PastCapWithoutError => {
-                ("promote", "takes it out of the way, held")
+                ("promote", "dead-letters it and puts it on hold")
             }
-            Self::ParkedPastUntil => ("stream blocked", "says why nothing claims it"),
-            Self::StreamBlockedForEver => ("promote", "frees the stream without running it again"),
-            Self::InboxAboutToBeDeleted => ("promote", "keeps it for good"),
+            Self::ParkedPastUntil => ("stream blocked", "explains why it isn't being claimed"),
+            Self::StreamBlockedForEver => {
+                ("promote", "unblocks the stream without running the message again")
+            }
+            Self::InboxAboutToBeDeleted => ("promote", "keeps it permanently"),
         };
         format!("{} {effect}", command!("{command} {key}").of(service))
     }
@@ -281,7 +287,7 @@ pub fn violations(
         let key = row.remove("key").flatten().or_else(|| saga_id.clone());
         let key = key.filter(|key| !key.is_empty());
         let Some(key) = key else {
-            return Err("a row of its query has neither a saga_id nor a key".to_owned());
+            return Err("its query returned a row with no saga_id or key".to_owned());
         };
         found.push(Violation { key, saga_id, details: json!(row) });
     }
@@ -293,7 +299,7 @@ pub fn merged(found: Vec<Violation>) -> Result<Vec<Violation>, String> {
     let mut by_key: BTreeMap<String, (Option<String>, Vec<Value>)> = BTreeMap::new();
     for Violation { key, saga_id, details } in found {
         if key.len() > LONGEST_KEY {
-            return Err(format!("a key of its query is longer than {LONGEST_KEY} bytes"));
+            return Err(format!("its query returned a key longer than {LONGEST_KEY} bytes"));
         }
         let entry = by_key.entry(key).or_insert((None, Vec::new()));
         entry.0 = entry.0.take().or(saga_id);

@@ -221,7 +221,7 @@ impl Visit<'_> {
         Some(if is_sender || self.queued_by().is_some() {
             self.step(Stage::Made, first)
         } else {
-            self.step(Stage::Stored, first).saying("no row shows whether it was made here")
+            self.step(Stage::Stored, first).saying("can't tell whether it originated here")
         })
     }
 

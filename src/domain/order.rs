@@ -22,7 +22,7 @@ pub enum TimeOrder {
 /// The orders of poison candidates.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum CandidateOrder {
-    /// Most attempts first (of projections: failures), then oldest
+    /// Most attempts first (failures, for projections), then oldest
     #[default]
     Attempts,
     /// Newest first

@@ -110,8 +110,9 @@ impl Condition {
             return Ok(false);
         }
         if let Some(rows) = self.rows {
-            let found =
-                ran.rows.ok_or_else(|| format!("step `{}` made no report to count rows of", self.step))?;
+            let found = ran.rows.ok_or_else(|| {
+                format!("step `{}` produced no report, so its rows can't be counted", self.step)
+            })?;
             if !rows.holds(found) {
                 return Ok(false);
             }
@@ -125,7 +126,10 @@ impl Condition {
                     .map(|(key, _)| key.as_str())
                     .collect();
                 let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
-                format!("the summary of step `{}` has no number `{key}` (its numbers: {known})", self.step)
+                format!(
+                    "the summary of step `{}` has no number named `{key}` (available: {known})",
+                    self.step
+                )
             })?;
             if !comparison.holds(found) {
                 return Ok(false);
@@ -179,7 +183,9 @@ impl FromStr for Comparison {
             .unwrap_or((text, (false, true, false)));
         match rest.trim().parse() {
             Ok(number) => Ok(Self { allowed, number }),
-            Err(_) => Err(format!("`{text}` is no comparison; write it as \">0\", \"<=10\", \"!=3\" or 5")),
+            Err(_) => {
+                Err(format!("invalid comparison `{text}`; use a form such as \">0\", \"<=10\", \"!=3\" or 5"))
+            }
         }
     }
 }
@@ -327,9 +333,11 @@ mod tests {
             rows: None,
             summary: json!({"done": 1, "x": "y"}).as_object().cloned().unwrap(),
         };
-        assert!(condition(&[], Some(">0"), &[]).holds(Some(&ran)).unwrap_err().contains("made no report"));
+        assert!(
+            condition(&[], Some(">0"), &[]).holds(Some(&ran)).unwrap_err().contains("produced no report")
+        );
         let unknown = condition(&[], None, &[("x", ">0")]).holds(Some(&ran)).unwrap_err();
-        assert!(unknown.contains("no number `x` (its numbers: done)"), "{unknown}");
+        assert!(unknown.contains("no number named `x` (available: done)"), "{unknown}");
     }
 
     #[test]

@@ -24,8 +24,8 @@ pub fn reason(argv: &[String], is_wrong: impl Fn(&str) -> bool) -> Option<Error>
     }
     let whole = quote(&format!("{first} {}", lost.join(" ")));
     Some(
-        Error::usage(format!("'{wrong}' belongs to the reason, which needs quotes"))
-            .hint(format!("write `--reason {whole}`")),
+        Error::usage(format!("'{wrong}' looks like part of the reason, which must be quoted"))
+            .hint(format!("use `--reason {whole}`")),
     )
 }
 
@@ -40,7 +40,7 @@ mod tests {
             let argv: Vec<String> = line.iter().map(|word| (*word).to_owned()).collect();
             reason(&argv, |word| word == "called").map(|error| error.hints().concat())
         };
-        let hint = Some("write `--reason 'customer called twice'`".to_owned());
+        let hint = Some("use `--reason 'customer called twice'`".to_owned());
         assert_eq!(hint_for(&["replay", ID, "--reason", "customer", "called", "twice", "--yes"]), hint);
         assert_eq!(hint_for(&["replay", "--reason", "customer", "called", "twice", ID]), hint);
         assert_eq!(hint_for(&["replay", "--reason", "the customer", "called"]), None);

@@ -355,7 +355,7 @@ mod tests {
             (step("timeout = \"soon\"\n"), "duration"),
             (step("when = { step = \"z\" }\n"), "no step before it"),
             (step("when = { step = \"a\" }\n"), "no step before it"),
-            (step("when = { step = \"a\", rows = \"many\" }\n"), "no comparison"),
+            (step("when = { step = \"a\", rows = \"many\" }\n"), "invalid comparison"),
             (step("allow = 300\n"), "300"),
             (step("output = \"xml\"\n"), "xml"),
             (step("") + &step(""), "two steps have the name `a`"),

@@ -37,31 +37,31 @@ const MOST_MATCHES: i64 = 10_000;
 
 #[derive(Args, Clone, Debug)]
 pub struct Blocked {
-    /// Explain this stream; also the id of a message, event or dead letter in it
+    /// Stream to explain, or a message, event or dead letter in it
     #[arg(value_name = "ID", value_parser = parse_uuid, conflicts_with_all = ["limit", "after"])]
     id: Option<Uuid>,
-    /// Explain the message that has waited longest although it can run
+    /// Explain the oldest message that is ready to run but still waiting
     #[arg(long, conflicts_with_all = ["id", "limit", "after", "conditions", "count_followers", "stalled", "working"])]
     oldest: bool,
-    /// Only streams of this table
+    /// Only streams in this table
     #[arg(long = "table", value_enum, value_name = "TABLE")]
     tables: Vec<WorkTable>,
-    /// Text at a place in metadata, scope or body of a message of the stream, as `scope.t=acme`
+    /// Only streams with a message that has this value in its metadata, scope or body, such as `scope.t=acme`
     #[arg(long = "where", value_name = "PATH=VALUE", conflicts_with = "id")]
     conditions: Vec<WhereClause>,
-    /// Only where the error of the first waiting message asks for this, as `whizbang classify` explains it
+    /// Only streams whose first waiting message has an error with this verdict (see `whizbang classify`)
     #[arg(long = "verdict", value_enum, value_name = "VERDICT")]
     verdicts: Vec<Verdict>,
-    /// Count the messages behind the first one, also where that takes long
+    /// Count the messages behind the first one, even if that is slow
     #[arg(long, conflicts_with = "id")]
     count_followers: bool,
-    /// Only streams that are stuck and need you
+    /// Only streams that are stuck and need attention
     #[arg(long, conflicts_with = "id")]
     stalled: bool,
-    /// Also projections that an instance works on
+    /// Include projections that an instance is processing
     #[arg(long, conflicts_with = "id")]
     working: bool,
-    /// Time limit of each search that no index serves [default: 2s; without ID 500ms, and large tables not at all]
+    /// Timeout for each unindexed search [default: 2s; without ID, 500ms and large tables are skipped]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     scan_limit: Option<Duration>,
     #[command(flatten)]
@@ -74,7 +74,7 @@ impl Blocked {
             let found = context.store.read_each(async |tx| streams::oldest(tx, &self.tables).await).await?;
             self.id = found.into_iter().flatten().min().map(|waiting| waiting.message_id);
             if self.id.is_none() {
-                context.console.note("no message waits that can run");
+                context.console.note("no waiting messages are ready to run");
                 let nothing = [("dead_letters", json!(0)), ("not_searched", json!([]))];
                 let summary = nothing.into_iter().map(|(key, value)| (key.to_owned(), value)).collect();
                 return context.emit(&blocked_one::KIND, &[], &summary);
@@ -255,7 +255,9 @@ impl listing::List for BlockedStreams {
         let gaps = all.values().flat_map(|known| known.notes.iter().chain(&known.gaps).cloned());
         let cut = self.cut.then(|| cut_note(MOST_MATCHES));
         let any = all.values().any(|known| known.survey.lanes > 0);
-        let why = any.then(|| format!("{} tells why, and what helps", command!("stream blocked STREAM_ID")));
+        let why = any.then(|| {
+            format!("run {} to see the cause and what you can do", command!("stream blocked STREAM_ID"))
+        });
         all.iter().map(sentence).chain(gaps).chain(cut).chain(why).collect()
     }
 
@@ -272,41 +274,39 @@ impl listing::List for BlockedStreams {
 pub static KIND: Kind<InService<BlockedHead>> = Kind {
     name: "blocked-streams",
     version: 1,
-    doc: "One order of rows that is blocked or whose head never moves by itself: the outbox of a stream, its inbox, or \
-          its items for one perspective; a row without stream is an order of its own",
+    doc: "A queue that is blocked or stuck: a stream's outbox, its inbox, or its items for one perspective. A row without a stream counts as its own queue",
     columns: &[
         InService::SERVICE,
-        Column::new("stream_id", "the stream; null for a row without one")
+        Column::new("stream_id", "stream id; null if the row has no stream")
             .shows(|head| head.stream_id.into()),
         Column::new("table", "outbox, inbox or perspective").spare()
             .shows(|head| head.facts.row.table.name().into()),
-        Column::new("perspective_name", "the perspective, for projections").spare_last()
+        Column::new("perspective_name", "perspective name, for projections").spare_last()
             .shows(|head| head.facts.row.perspective_name.clone().into()),
         Column::new(
             "message_id",
-            "the head: the row that blocks, or where none does the one that never moves by itself (event_work_id of a \
-             perspective event)",
+            "the head: the blocking row or, if none is blocking, the stuck row (event_work_id for a perspective event)",
         )
         .spare()
         .shows(|head| head.facts.row.message_id.into()),
-        Column::new("cause", "why the head does not move, as in stream-diagnosis").whole()
+        Column::new("cause", "why the head isn't running; same values as in stream-diagnosis").whole()
             .shows(|head| head.cause.name().into()),
-        Column::new("stalled", "whether the head never moves by itself").spare()
+        Column::new("stalled", "whether the head is stuck until someone intervenes").spare()
             .shows(|head| head.cause.stalls().into()),
-        Column::new("since", "when the head came to be").spare().shows(|head| head.since.into()),
-        Column::new("next_at", "when something happens by itself; infinity: never").ahead()
+        Column::new("since", "when the head was created").spare().shows(|head| head.since.into()),
+        Column::new("next_at", "when the next automatic action is due; infinity means never").ahead()
             .shows(|head| head.cause.next_at().into()),
-        Column::new("attempts", "claims of the head so far").right().spare()
+        Column::new("attempts", "number of times the head has been claimed").right().spare()
             .shows(|head| head.facts.row.attempts.into()),
-        Column::new("followers", "rows behind the head; null where it blocks none or they were not counted (--count-followers)").right().spare_last()
+        Column::new("followers", "number of rows behind the head; null if it blocks none or they weren't counted (see --count-followers)").right().spare_last()
             .shows(|head| head.followers.into()),
         Column::new("message_type", "message type of the head").wide()
             .shows(|head| head.facts.row.message_type.clone().into()),
         Column::new("error", "first line of the head's last error").below()
             .shows(|head| head.facts.row.error.as_deref().map(first_line).into()),
-        Column::new("instance_id", "who holds the head").wide()
+        Column::new("instance_id", "instance that holds the head's lease").wide()
             .shows(|head| head.facts.row.instance_id.into()),
-        Column::new("operation_id", "our operation that parked the head").wide()
+        Column::new("operation_id", "whizbang operation that parked the head").wide()
             .shows(|head| head.facts.parked_by.as_ref().map(|by| by.operation_id).into()),
         VERDICT.shows(|head| verdict_cell(head.judgement.as_ref())),
         RULE.shows(|head| rule_cell(head.judgement.as_ref())),
@@ -325,12 +325,12 @@ pub fn survey_fields(survey: &Survey) -> impl Iterator<Item = (String, Value)> +
 pub const SURVEY_FIELDS: &[(&str, &str)] = &[
     (
         "stalled",
-        "heads of streams (one in each table and for each perspective) that never move by themselves, shown or not: they need somebody",
+        "number of stuck heads that need attention (one per stream, table and perspective), including those not shown",
     ),
     (
         "by_themselves",
-        "those that move again by themselves when a time comes, a lease runs out or a cursor is set free",
+        "number of heads that will resume automatically at a scheduled time, or when a lease expires or a cursor is released",
     ),
-    ("blocked", "those of both that keep rows behind them from being claimed"),
-    ("not_searched", "what was not looked for, so that there may be more"),
+    ("blocked", "number of heads of either kind that block later rows"),
+    ("not_searched", "searches that were skipped, so the counts may be too low"),
 ];

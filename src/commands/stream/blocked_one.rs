@@ -24,7 +24,7 @@ use crate::store::ReadTx;
 use crate::store::service::streams::{self, Resolved, Search, StreamFacts, Subject};
 use crate::view::{Brief, Cell, Column, Field, InService, Kind, Lookup, Rows, Shape, Summary};
 
-/// Default time limit of a search that no index serves.
+/// Default timeout for an unindexed search.
 const SCAN_LIMIT: Duration = Duration::from_secs(2);
 
 /// Selects lanes of the stream. An empty list allows any value.
@@ -110,14 +110,14 @@ pub async fn run(
     if rows.is_empty() {
         let asked: Vec<&str> = wanted.tables.iter().map(|table| table.name()).collect();
         context.console.note(&match asked.as_slice() {
-            [] if !healthy => format!("no message waits in the stream of {id}"),
-            [] => format!("the stream of {id} is not stuck: no message waits in it"),
-            tables => format!("no {} message waits in the stream of {id}", tables.join(" or ")),
+            [] if !healthy => format!("no messages are waiting in the stream of {id}"),
+            [] => format!("the stream of {id} is not stuck: no messages are waiting"),
+            tables => format!("no {} messages are waiting in the stream of {id}", tables.join(" or ")),
         });
     }
     let status = context.emit(&KIND, &rows, &summary)?;
     if waits {
-        context.next_step("all of it, for a ticket", &command!("message report {id}"));
+        context.next_step("for a full report to attach to a ticket", &command!("message report {id}"));
     }
     if dead_letters > 0 {
         let letters = if dead_letters == 1 {
@@ -126,7 +126,7 @@ pub async fn run(
             format!("{dead_letters} dead letters")
         };
         context.console.note(&format!(
-            "{letters} of the stream did not run, and the others run past them: {} shows them in their order",
+            "the stream has {letters} that other messages bypass; run {} to see the stream in order",
             command!("stream show {id}")
         ));
     }
@@ -225,17 +225,17 @@ fn explain_id(context: &mut Context<'_>, id: Uuid, resolved: &Resolved) {
     let Some(source) = &resolved.source_table else { return };
     let what = match (resolved.dead_letter_id, source.as_str()) {
         (Some(dead), _) if dead == id => "a dead letter".to_owned(),
-        (Some(_), _) => "a message that is a dead letter".to_owned(),
+        (Some(_), _) => "a dead-lettered message".to_owned(),
         (None, "wh_event_store") => "an event".to_owned(),
         (None, source) => match WorkTable::from_wh_name(source) {
-            Some(WorkTable::Perspective) => "an event that a projection waits for".to_owned(),
+            Some(WorkTable::Perspective) => "an event queued for a projection".to_owned(),
             Some(table) => format!("a message in the {}", table.name()),
-            None => format!("a row of {source}"),
+            None => format!("a row in {source}"),
         },
     };
     let stream = match resolved.stream_id {
-        Some(stream) => format!("of stream {stream}"),
-        None => "without a stream: it waits for no other, and none waits for it".to_owned(),
+        Some(stream) => format!("in stream {stream}"),
+        None => "without a stream, so it neither waits for nor blocks other messages".to_owned(),
     };
     context.console.note(&format!("{id} is {what} {stream}"));
 }
@@ -306,43 +306,45 @@ fn rows_or_null<R>(fields: &[Field<R>], rows: impl IntoIterator<Item = impl Borr
 }
 
 const FURTHER: &[Field<(RowFacts, Cause)>] = &[
-    Column::new("message_id", "a row behind the head that blocks as well")
+    Column::new("message_id", "another blocking row behind the head")
         .shows(|(facts, _)| facts.row.message_id.into()),
-    Column::new("cause", "why it does not move").shows(|(_, cause)| cause.name().into()),
-    Column::new("since", "when it came to be").shows(|(facts, _)| facts.row.created_at.into()),
-    Column::new("next_at", "when something happens by itself; infinity: never")
+    Column::new("cause", "why it isn't running").shows(|(_, cause)| cause.name().into()),
+    Column::new("since", "when it was created").shows(|(facts, _)| facts.row.created_at.into()),
+    Column::new("next_at", "when the next automatic action is due; infinity means never")
         .ahead()
         .shows(|(_, cause)| cause.next_at().into()),
-    Column::new("attempts", "claims so far").right().shows(|(facts, _)| facts.row.attempts.into()),
+    Column::new("attempts", "number of times it has been claimed")
+        .right()
+        .shows(|(facts, _)| facts.row.attempts.into()),
     Column::new("error", "first line of its last error")
         .shows(|(facts, _)| facts.row.error.as_deref().map(first_line).into()),
 ];
 
 const REMEDIES: &[Field<Remedy>] = &[
     Column::new("remedy", "wait, retry, release, park or promote").shows(|remedy| remedy.name.into()),
-    Column::new("claimable", "rows of the stream that become claimable; null: not known")
+    Column::new("claimable", "number of rows in the stream that become claimable; null if unknown")
         .right()
         .shows(|remedy| remedy.claimable.into()),
-    Column::new("still_blocked_by", "rows that go on blocking")
+    Column::new("still_blocked_by", "number of rows that still block the stream")
         .right()
         .shows(|remedy| remedy.still_blocked_by.into()),
-    Column::new("effect", "what becomes of the message, and of those behind it")
+    Column::new("effect", "effect on the message and the messages behind it")
         .whole()
         .shows(|remedy| remedy.effect.clone().into()),
-    Column::new("command", "the command; null where none is needed or helps")
+    Column::new("command", "command to run; null if none is needed or none would help")
         .wide()
         .whole()
         .shows(|remedy| remedy.command.clone().into()),
 ];
 
 const CHOICES: &[Field<Remedy>] = &[
-    Column::new("remedy", "the one that fits first").shows(|remedy| remedy.name.into()),
-    Column::new("what_happens", "what becomes of the message, and of those behind it")
+    Column::new("remedy", "the recommended remedy").shows(|remedy| remedy.name.into()),
+    Column::new("what_happens", "effect on the message and the messages behind it")
         .whole()
         .shows(|remedy| remedy.effect.clone().into()),
 ];
 
-const COMMANDS: &[Field<String>] = &[Column::new("command", "the commands of the remedies")
+const COMMANDS: &[Field<String>] = &[Column::new("command", "commands that apply the remedies")
     .whole()
     .shows(|command| command.as_str().into())];
 
@@ -366,24 +368,24 @@ static BRIEF: Brief = Brief {
 pub static KIND: Kind<InService<LaneReport>> = Kind {
     name: "stream-diagnosis",
     version: 1,
-    doc: "One order of rows of a stream: its outbox, its inbox, or its items for one perspective",
+    doc: "One queue of a stream: its outbox, its inbox, or its items for one perspective",
     columns: &[
         InService::SERVICE,
-        Column::new("verdict", "how it stands, in one sentence")
+        Column::new("verdict", "status, in one sentence")
             .shows(|lane| lane.diagnosis.verdict.clone().into()),
-        Column::new("why", "why the row does not move, in one sentence")
+        Column::new("why", "why the row isn't running, in one sentence")
             .shows(|lane| lane.diagnosis.why.clone().into()),
         Column::new(
             "asked",
-            "how the message stands whose id was given, where the verdict is about another one",
+            "status of the message you asked about, if the verdict is about a different message",
         )
         .shows(|lane| lane.diagnosis.asked.clone().into()),
-        Column::new("stream_id", "the stream").shows(|lane| lane.stream.into()),
+        Column::new("stream_id", "stream id").shows(|lane| lane.stream.into()),
         Column::new("table", "outbox, inbox or perspective")
             .shows(|lane| lane.diagnosis.lane.table.name().into()),
-        Column::new("perspective_name", "the perspective, for projections")
+        Column::new("perspective_name", "perspective name, for projections")
             .shows(|lane| lane.diagnosis.lane.perspective.clone().into()),
-        Column::new("state", "blocked, stalled (its row never moves by itself), waiting, moving or unknown")
+        Column::new("state", "blocked, stalled (stuck until someone intervenes), waiting, moving or unknown")
             .ids_of(&["blocked", "stalled"])
             .shows(|lane| lane.diagnosis.standing.name().into()),
         Column::new(
@@ -395,99 +397,99 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
              never-lease-without-end, cursor-locked, cursor-rewinding, finished-but-scheduled, not-blocked or unknown",
         )
         .shows(|lane| lane.cause().map(Cause::name).into()),
-        Column::new("stalled", "whether the row never moves by itself")
+        Column::new("stalled", "whether the row is stuck until someone intervenes")
             .shows(|lane| lane.cause().map(Cause::stalls).into()),
         Column::new(
             "message_id",
-            "the head, the earliest row that blocks; where nothing blocks the row that the state is about",
+            "the head (the earliest blocking row) or, if none is blocking, the row that the state describes",
         )
         .shows(|lane| lane.subject().map(|row| row.message_id).into()),
-        Column::new("message_type", "its message type")
+        Column::new("message_type", "message type")
             .shows(|lane| lane.subject().and_then(|row| row.message_type.clone()).into()),
-        Column::new("destination", "where an outbox row goes; the handler of an inbox row")
+        Column::new("destination", "destination of an outbox row, or handler of an inbox row")
             .shows(|lane| lane.subject().and_then(|row| row.destination.as_deref().or(row.handler_name.as_deref())).into()),
-        Column::new("since", "when it came to be")
+        Column::new("since", "when it was created")
             .shows(|lane| lane.subject().map(|row| row.created_at).into()),
-        Column::new("next_at", "when something happens by itself; infinity: never").ahead()
+        Column::new("next_at", "when the next automatic action is due; infinity means never").ahead()
             .shows(|lane| lane.cause().and_then(Cause::next_at).into()),
-        Column::new("attempts", "claims so far").shows(|lane| lane.subject().map(|row| row.attempts).into()),
-        Column::new("failures", "reported failures, for projections that count them")
+        Column::new("attempts", "number of times it has been claimed").shows(|lane| lane.subject().map(|row| row.attempts).into()),
+        Column::new("failures", "number of reported failures, for projections that count them")
             .shows(|lane| lane.subject().and_then(|row| row.failures).into()),
-        Column::new("failure_reason", "why it failed last")
+        Column::new("failure_reason", "reason for the last failure")
             .shows(|lane| lane.subject().and_then(|row| row.failure_reason).map(|reason| reason.to_string()).into()),
         Column::new("error", "first line of its last error").shows(|lane| lane.error().into()),
-        Column::new("instance_id", "who holds it")
+        Column::new("instance_id", "instance that holds the lease")
             .shows(|lane| lane.subject().and_then(|row| row.instance_id).into()),
-        Column::new("leased_at", "since when, for projections")
+        Column::new("leased_at", "when it was claimed, for projections")
             .shows(|lane| lane.facts().and_then(|facts| facts.claimed_at).into()),
-        Column::new("lease_expiry", "until when").ahead()
+        Column::new("lease_expiry", "when the lease expires").ahead()
             .shows(|lane| lane.subject().and_then(|row| row.lease_expiry).into()),
-        Column::new("scheduled_for", "not before; infinity when parked").ahead()
+        Column::new("scheduled_for", "earliest time it can run; infinity if parked").ahead()
             .shows(|lane| lane.subject().and_then(|row| row.scheduled_for).into()),
-        Column::new("owner_instance_id", "who owns the stream")
+        Column::new("owner_instance_id", "instance that owns the stream")
             .shows(|lane| lane.facts().and_then(|facts| facts.owner.as_ref()).map(|owner| owner.instance_id).into()),
-        Column::new("event_id", "the event, for projections")
+        Column::new("event_id", "event id, for projections")
             .shows(|lane| lane.subject().and_then(|row| row.event_id).into()),
-        Column::new("operation_id", "our operation that parked it")
+        Column::new("operation_id", "whizbang operation that parked it")
             .shows(|lane| lane.facts().and_then(|facts| facts.parked_by.as_ref()).map(|by| by.operation_id).into()),
-        Column::new("at_most_once", "the schedule of which it is an at-most-once occurrence")
+        Column::new("at_most_once", "schedule id, if the message is an at-most-once occurrence")
             .shows(|lane| lane.subject().and_then(|row| row.at_most_once.clone()).into()),
-        Column::new("schedule_key", "the key of that schedule")
+        Column::new("schedule_key", "schedule key")
             .shows(|lane| lane.occurrence().and_then(|run| run.schedule_key.clone()).into()),
         Column::new("fired_at", "when the occurrence fired")
             .shows(|lane| lane.occurrence().and_then(|run| run.fired_at).into()),
         Column::new("next_fire_at", "when the schedule fires next").ahead()
             .shows(|lane| lane.occurrence().and_then(|run| run.next_fire_at).into()),
-        Column::new("run_error", "what the run failed with")
+        Column::new("run_error", "error of the failed run")
             .shows(|lane| lane.occurrence().and_then(|run| run.run_error.as_deref()).map(first_line).into()),
-        Column::new("later_occurrences", "later occurrences of the schedule that wait in the stream")
+        Column::new("later_occurrences", "number of later occurrences of the schedule waiting in the stream")
             .shows(|lane| lane.occurrence().and_then(|run| run.later_occurrences).into()),
-        Column::new("columns", "the columns of a row that no rule explains")
+        Column::new("columns", "raw columns of the row, if the cause is unknown")
             .shows(|lane| lane.unexplained_columns().into()),
-        Column::new("waiting", "unprocessed rows; null where not counted")
+        Column::new("waiting", "number of unprocessed rows; null if not counted")
             .shows(|lane| lane.diagnosis.counts.waiting.into()),
-        Column::new("blockers", "rows that block, the head included")
+        Column::new("blockers", "number of blocking rows, including the head")
             .shows(|lane| lane.diagnosis.blocks.then_some(lane.diagnosis.counts.blockers).into()),
-        Column::new("followers", "rows behind the head")
+        Column::new("followers", "number of rows behind the head")
             .shows(|lane| lane.followers().map(|(count, _)| count).into()),
-        Column::new("followers_exact", "whether that is the number; else at least so many")
+        Column::new("followers_exact", "whether that number is exact rather than a lower bound")
             .shows(|lane| lane.followers().map(|(_, exact)| exact).into()),
-        Column::new("oldest_follower_at", "when the oldest of them came to be")
+        Column::new("oldest_follower_at", "when the oldest row behind the head was created")
             .shows(|lane| lane.diagnosis.counts.oldest_follower_at.into()),
-        Column::new("notes", "what else to know")
+        Column::new("notes", "additional notes")
             .shows(|lane| Some(lane.diagnosis.notes.clone()).filter(|notes| !notes.is_empty()).into()),
         Column::nested(
             "further_blockers",
-            "the rows behind the head that block as well, the earliest 20",
+            "the first 20 other blocking rows behind the head",
             &FURTHER,
         )
         .shows(|lane| rows_or_null(FURTHER, &lane.diagnosis.further)),
         // The remedies need the verdict, because it decides which of them comes first.
         Column::nested(
             "remedies",
-            "what each remedy would do to this stream, the one that fits first",
+            "effect of each remedy on this stream, best first",
             &REMEDIES,
         )
         .needs(Lookup::Verdict)
         .shows(|lane| rows_or_null(REMEDIES, &lane.diagnosis.remedies)),
-        Column::nested("what_you_can_do", "the remedies that do something", &CHOICES).drawn().needs(Lookup::Verdict)
+        Column::nested("what_you_can_do", "remedies that would have an effect", &CHOICES).drawn().needs(Lookup::Verdict)
             .shows(|lane| rows_or_null(CHOICES, useful(&lane.diagnosis))),
-        Column::nested("commands", "the commands of the remedies", &COMMANDS).drawn().needs(Lookup::Verdict)
+        Column::nested("commands", "commands that apply the remedies", &COMMANDS).drawn().needs(Lookup::Verdict)
             .shows(|lane| rows_or_null(COMMANDS, lane.commands())),
         Column::new(
             "error_verdict",
-            "what is to be done about its error, as `classify` explains it: retry, compensate, quarantine, probe or page; null where nothing has failed",
+            "recommended action for its error (see `classify`): retry, compensate, quarantine, probe or page; null if nothing has failed",
         )
         .needs(Lookup::Verdict)
         .shows(|lane| verdict_cell(lane.judgement.as_ref())),
-        Column::new("error_rule", "the rule that decided the error_verdict")
+        Column::new("error_rule", "rule that decided error_verdict")
             .needs(Lookup::Verdict)
             .shows(|lane| rule_cell(lane.judgement.as_ref())),
     ],
     id: "message_id",
     shape: Shape::Report(&BRIEF),
     summary: &[
-        ("dead_letters", "unrecovered dead letters of the stream"),
-        ("not_searched", "what was not searched within the time limit"),
+        ("dead_letters", "number of unrecovered dead letters in the stream"),
+        ("not_searched", "searches that didn't finish before the timeout"),
     ],
 };

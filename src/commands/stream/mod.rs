@@ -17,14 +17,14 @@ use crate::error::Result;
 #[command(defer = true)]
 #[allow(clippy::large_enum_variant, reason = "there is one, and it lives for the whole run")]
 pub enum Command {
-    /// Explain why a stream is stuck and what helps; without ID list all streams that wait
+    /// Explain why a stream is stuck and how to fix it, or list all blocked streams
     Blocked(blocked::Blocked),
-    /// List the messages of a stream in their order, with its dead letters
+    /// List a stream's messages and dead letters in order
     Show(show::Show),
-    /// Park every waiting message of a stream
+    /// Park all waiting messages in a stream
     #[command(visible_alias = "quarantine")]
     Park(park::Park),
-    /// Let the messages run again that `stream park` parked
+    /// Unpark the messages that `stream park` parked
     #[command(visible_alias = "release")]
     Unpark(unpark::Unpark),
     /// Delete the dead letters and saved rows of streams that the service has purged

@@ -32,8 +32,8 @@ pub struct Show {
     /// The stream, or a message, event or dead letter in it
     #[arg(value_name = "ID", value_parser = parse_uuid, required_unless_present = "conditions")]
     id: Option<Uuid>,
-    /// Only messages with this value in metadata, scope or body, such as `scope.t=acme`; without ID the whole streams of
-    /// such messages
+    /// Only messages with this value in their metadata, scope or body, such as `scope.t=acme`; without ID, show
+    /// each matching stream in full
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
     #[command(flatten)]
@@ -51,7 +51,10 @@ impl Show {
         };
         let status = listing::run(context, &mut list, &self.page).await?;
         if let Some(id) = list.blocking {
-            context.next_step("to see why messages wait and what helps", &command!("stream blocked {id}"));
+            context.next_step(
+                "to see why messages are waiting and what you can do",
+                &command!("stream blocked {id}"),
+            );
         }
         match list.id {
             Some(id) if !list.known && list.conditions.is_empty() => {
@@ -85,13 +88,13 @@ impl StreamRows {
                 match resolved.subject(id) {
                     Subject::Stream(stream) => {
                         if stream != id {
-                            self.notes.insert(format!("{id} is in the stream {stream}"));
+                            self.notes.insert(format!("{id} is in stream {stream}"));
                         }
                         Some(stream)
                     }
                     Subject::Message(_) => {
                         let blocked = command!("stream blocked {id}");
-                        let note = format!("{id} is in no stream; {blocked} explains how it stands");
+                        let note = format!("{id} has no stream; run {blocked} to see its status");
                         self.notes.insert(note);
                         return Ok((Vec::new(), None));
                     }
@@ -113,7 +116,7 @@ impl StreamRows {
 /// The note that `--where` matched more messages than were followed.
 pub(super) fn cut_note(most: i64) -> String {
     format!(
-        "more than {most} messages have this value; streams may be missing, for only the first {most} were looked at"
+        "more than {most} messages have this value; only the first {most} were checked, so some streams may be missing"
     )
 }
 
@@ -285,50 +288,50 @@ impl listing::List for StreamRows {
 pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
     name: "stream-rows",
     version: 1,
-    doc: "One message or dead letter of a stream, in its order",
+    doc: "A message or dead letter of a stream, in stream order",
     columns: &[
         InService::SERVICE,
-        Column::new("stream_id", "the stream").wide().shows(|row| row.entry.key.stream_id.into()),
-        Column::new("table", "outbox, inbox, perspective, or broker for a dead letter of it").spare()
+        Column::new("stream_id", "stream id").wide().shows(|row| row.entry.key.stream_id.into()),
+        Column::new("table", "outbox, inbox, perspective, or broker (for a dead letter from the broker)").spare()
             .shows(|row| row.either(|work| work.table.name().to_owned(), |letter| table_name(&letter.source_table)).into()),
-        Column::new("perspective_name", "the perspective, for projections").type_name().spare()
+        Column::new("perspective_name", "perspective name, for projections").type_name().spare()
             .shows(|row| row.either(|work| &work.perspective_name, |letter| &letter.perspective_name).cloned().into()),
         Column::new(
             "position",
-            "its place among the waiting messages, from 1; null for a message that does not wait",
+            "position among the waiting messages, starting at 1; null if the message isn't waiting",
         )
         .right()
         .wide()
         .shows(|row| row.work().and(row.entry.position).into()),
         Column::new(
             "state",
-            "claimable (it can run now), blocked (it waits for an earlier message), done, a cause as in stream-diagnosis, or dead-letter- and its status",
+            "claimable (ready to run), blocked (waiting for an earlier message), done, a cause from stream-diagnosis, or dead-letter- followed by its status",
         )
         .shows(|row| row.state_cell()),
-        Column::new("blocks", "whether later messages wait because of it").wide()
+        Column::new("blocks", "whether it blocks later messages").wide()
             .shows(|row| row.content().map(|_| row.blocks).into()),
-        Column::new("message_id", "the message (event_work_id of a perspective event)")
+        Column::new("message_id", "message id (event_work_id for a perspective event)")
             .shows(|row| row.either(|work| work.message_id, |letter| letter.source_id).into()),
-        Column::new("dead_letter_id", "the dead letter, where it is one").spare()
+        Column::new("dead_letter_id", "dead letter id, if it is a dead letter").spare()
             .shows(|row| row.either(|_| None, |letter| Some(letter.dead_letter_id)).into()),
-        Column::new("message_type", "the type of the message").type_name().spare_last()
+        Column::new("message_type", "message type").type_name().spare_last()
             .shows(|row| row.either(|work| work.message_type.clone(), |letter| Some(letter.message_type.clone())).into()),
-        Column::new("attempts", "how often it was tried").right().spare()
+        Column::new("attempts", "number of attempts").right().spare()
             .shows(|row| row.either(|work| work.attempts, |letter| letter.attempts).into()),
-        Column::new("at", "when the message was stored, or when it died").spare()
+        Column::new("at", "when the message was stored or dead-lettered").spare()
             .shows(|row| row.either(|work| work.created_at, |letter| letter.dead_lettered_at).into()),
-        Column::new("next_at", "when something happens by itself; infinity: never").ahead().spare()
+        Column::new("next_at", "when the next automatic action is due; infinity means never").ahead().spare()
             .shows(|row| row.next_at.into()),
-        Column::new("error", "the first line of the last error").below().shows(|row| row.error().into()),
-        Column::new("instance_id", "the instance that holds it").wide()
+        Column::new("error", "first line of the last error").below().shows(|row| row.error().into()),
+        Column::new("instance_id", "instance that holds the lease").wide()
             .shows(|row| row.work().and_then(|work| work.instance_id).into()),
-        Column::new("lease_expiry", "until when the instance holds it").ahead().wide()
+        Column::new("lease_expiry", "when the lease expires").ahead().wide()
             .shows(|row| row.work().and_then(|work| work.lease_expiry).into()),
-        Column::new("scheduled_for", "it does not run before this time").ahead().wide()
+        Column::new("scheduled_for", "earliest time it can run").ahead().wide()
             .shows(|row| row.work().and_then(|work| work.scheduled_for).into()),
-        Column::new("event_id", "the event, for projections").wide()
+        Column::new("event_id", "event id, for projections").wide()
             .shows(|row| row.work().and_then(|work| work.event_id).into()),
-        Column::new("processed_at", "when it was finished").wide()
+        Column::new("processed_at", "when it finished").wide()
             .shows(|row| row.work().and_then(|work| work.processed_at).into()),
     ],
     id: "message_id",

@@ -55,13 +55,13 @@ impl FromStr for Range {
         };
         let end = number(end, f64::INFINITY)?;
         if start > end {
-            return Err(format!("it begins at {start}, above its end {end}"));
+            return Err(format!("the start ({start}) is greater than the end ({end})"));
         }
         Ok(Self { start, end, inside, written: written.to_owned() })
     }
 }
 
-const SYNTAX_HINT: &str = "write a range as 10, 10:, ~:10, 10:20 or @10:20";
+const SYNTAX_HINT: &str = "use a range such as 10, 10:, ~:10, 10:20 or @10:20";
 
 fn number(text: &str, empty: f64) -> Result<f64, String> {
     if text.is_empty() {

@@ -12,7 +12,7 @@ use crate::domain::tools::instant::Instant;
 pub(super) const RESUME_INSTANCE: &str =
     "Resume an instance or start a new one. If one is stuck in startup, check its log";
 pub(super) const RESTORE_MAP: &str = "Check the log of the instance with the partition-assigner role, or restart an instance to elect a new one";
-pub(super) const FINISH_REWIND: &str = "Check the service's log for errors of this projection. A rebuild is only possible from C#, with the Whizbang library";
+pub(super) const FINISH_REWIND: &str = "Check the service's log for errors from this projection. You can only rebuild it from C#, with the Whizbang library";
 
 /// An aspect of the service's health. Each has its own check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -91,11 +91,11 @@ impl Topic {
     pub const fn all_clear(self) -> &'static str {
         match self {
             Self::PartitionMap => "no live instance is waiting for a partition map",
-            Self::Roles => "no required role is vacant while instances are alive",
+            Self::Roles => "no required role is vacant while instances are running",
             Self::Schedules => "no schedule is overdue",
             Self::EventBodies => "no projection item is missing its event body",
             Self::Rewinds => "no rewind is overdue",
-            Self::Maintenance => "maintenance is not overdue, or no instance is alive to run it",
+            Self::Maintenance => "maintenance is not overdue, or no instance is running",
         }
     }
 
@@ -185,7 +185,7 @@ impl Circumstances {
     /// Why no message is claimed at all, if that is so.
     pub fn standstill(&self) -> Option<&'static str> {
         if !self.any_instance_alive() {
-            Some("no instance is alive")
+            Some("no instance is running")
         } else if self.claiming() == 0 {
             Some("no instance may claim work")
         } else {

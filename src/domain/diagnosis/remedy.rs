@@ -22,7 +22,7 @@ pub struct Remedy {
     pub effect: String,
     /// Rows that become claimable; `None` where that is not known.
     pub claimable: Option<i64>,
-    /// Rows that go on blocking.
+    /// Rows that still block.
     pub still_blocked_by: i64,
     /// The command; `None` for waiting and where no command helps.
     pub command: Option<String>,
@@ -136,17 +136,19 @@ impl RemedyInputs<'_> {
     /// Describes the effect on followers: `3 messages behind it can run; the others still wait for 2 more`.
     fn followers(&self) -> String {
         if !self.lane.blocks {
-            return "nothing waits for it".to_owned();
+            return "it isn't blocking other messages".to_owned();
         }
         let freed = match self.freed() {
             None => "the messages behind it can run (not counted)".to_owned(),
-            Some(0) if self.lane.followers() == (0, true) => return "nothing waits behind it".to_owned(),
-            Some(0) => "no message behind it can run yet".to_owned(),
+            Some(0) if self.lane.followers() == (0, true) => {
+                return "nothing is waiting behind it".to_owned();
+            }
+            Some(0) => "the messages behind it still can't run".to_owned(),
             Some(count) => format!("{} behind it can run", messages(count)),
         };
         match self.remaining() {
             0 => freed,
-            more => format!("{freed}; {} still in the way", are(more)),
+            more => format!("{freed}, but {} still blocking", are(more)),
         }
     }
 
@@ -172,15 +174,15 @@ impl RemedyInputs<'_> {
     }
 
     /// Whether the next claim dead-letters the row without running it, assuming the default cap.
-    fn out_of_tries(&self) -> bool {
+    fn out_of_attempts(&self) -> bool {
         let row = &self.facts.row;
         self.around.promotion != Promotion::Impossible && row.is_at_cap(DEFAULT_MAX_ATTEMPTS)
     }
 
-    /// What the service does next with a message that has no tries left.
+    /// What the service does next with a message that has no attempts left.
     fn last_claim(&self) -> String {
         format!(
-            "the service moves it to the dead letters without running it (after {DEFAULT_MAX_ATTEMPTS} attempts by default); {}",
+            "the service dead-letters it without running it (after {DEFAULT_MAX_ATTEMPTS} attempts by default); {}",
             self.followers()
         )
     }
@@ -223,8 +225,8 @@ impl RemedyInputs<'_> {
 
     fn wait(&self) -> Remedy {
         let now = self.around.now();
-        // A row that is finished or out of tries never becomes claimable for another run.
-        let runs = self.facts.row.processed_at.is_none() && !self.out_of_tries();
+        // A row that is finished or out of attempts never becomes claimable for another run.
+        let runs = self.facts.row.processed_at.is_none() && !self.out_of_attempts();
         let later = |effect: String| Remedy {
             name: "wait",
             effect,
@@ -233,35 +235,35 @@ impl RemedyInputs<'_> {
             command: None,
         };
         match self.cause {
-            Cause::RetryScheduled(at) if self.out_of_tries() => {
+            Cause::RetryScheduled(at) if self.out_of_attempts() => {
                 later(format!("{} {}", at.relative_to(now), self.last_claim()))
             }
             Cause::RetryScheduled(at) if !self.facts.row.status.is_failed() => {
                 later(format!("it runs {}; then {}", at.relative_to(now), self.followers()))
             }
             Cause::RetryScheduled(at) => later(format!(
-                "it is tried again {}; then {}, unless it fails once more",
+                "it is retried {}; then {}, unless it fails again",
                 at.relative_to(now),
                 self.followers()
             )),
             Cause::FinishedButScheduled(at) if *at == Instant::Infinity => self.nothing(
                 "wait",
-                "no command changes a finished message; the service's maintenance deletes it within ten minutes, unless debug_mode keeps it",
+                "finished messages can't be changed; the service's maintenance deletes it within 10 minutes, unless debug_mode is on",
             ),
             Cause::FinishedButScheduled(at) => later(format!(
-                "it is out of the way {}, or when the service's maintenance deletes it; then {}",
+                "it stops blocking {}, or when the service's maintenance deletes it; then {}",
                 at.relative_to(now),
                 self.followers()
             )),
             Cause::LiveLease { expires, .. } => later(format!(
-                "its instance finishes it, or its lease {}; then {}",
+                "the instance finishes it, or its lease {}; then {}",
                 runs_out(*expires, now),
                 self.followers()
             )),
             Cause::DeadLease(DeadLease::InstanceGone { expires: Instant::Infinity, .. }) => {
-                self.nothing("wait", "nothing changes: its lease never runs out")
+                self.nothing("wait", "no effect: its lease never expires")
             }
-            Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) if self.out_of_tries() => {
+            Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) if self.out_of_attempts() => {
                 later(format!("its lease {}; then {}", runs_out(*expires, now), self.last_claim()))
             }
             Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => later(format!(
@@ -270,19 +272,19 @@ impl RemedyInputs<'_> {
                 self.followers()
             )),
             Cause::AwaitsSequence { until } => later(format!(
-                "it goes out when its event is stamped, {} at the latest; then {}. Look in the service's log for why the commit stamper is late",
+                "it is published when its event is stamped, {} at the latest; then {}. Check the service's log to see why the commit stamper is late",
                 until.relative_to(now),
                 self.followers()
             )),
             Cause::Coalescing(_) => later(format!(
-                "the service groups it with others and sends them by itself; then {}",
+                "the service groups it with other messages and sends them; then {}",
                 self.followers()
             )),
             Cause::NeverClaimable(NeverClaimable::CursorLocked { until }) => {
                 self.nothing("wait", format!("the lock on the cursor {}", runs_out(*until, now)))
             }
             Cause::NeverClaimable(NeverClaimable::CursorRewinding) => {
-                self.nothing("wait", "the projection replays the stream, then goes on")
+                self.nothing("wait", "the projection replays the stream, then continues")
             }
             Cause::NeverClaimable(NeverClaimable::RewindOverdue) => self.nothing("wait", FINISH_REWIND),
             Cause::Unclaimed(Unclaimed::AllIdle) => self.nothing("wait", RESUME_INSTANCE),
@@ -291,41 +293,41 @@ impl RemedyInputs<'_> {
             }
             Cause::Unclaimed(Unclaimed::NoValidMap) => self.nothing("wait", RESTORE_MAP),
             Cause::Unclaimed(Unclaimed::NoInstance) => {
-                self.nothing("wait", "nothing changes until an instance runs: start the service")
+                self.nothing("wait", "no effect until you start an instance of the service")
             }
             Cause::InstanceStopped { freed_by, .. } => Remedy {
                 claimable: self.lane.counts.waiting,
                 ..later(format!(
-                    "another instance takes over the stream, {} at the latest",
+                    "another instance takes over the stream {} at the latest",
                     freed_by.relative_to(now)
                 ))
             },
             Cause::Unclaimed(Unclaimed::Owned { live: false, .. }) => self.nothing(
                 "wait",
-                "nothing changes by itself: end the process of that instance, or look at the logs of the others for why they do not remove it",
+                "no effect: stop that instance's process, or check the other instances' logs to see why they haven't removed it",
             ),
             Cause::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => self.nothing(
                 "wait",
-                "another instance has to take over the partition: if none does, look in the logs of the service for why not, and restart an instance",
+                "another instance must take over the partition; if none does, check the service's logs and restart an instance",
             ),
             Cause::Unclaimed(Unclaimed::HandoverOverdue { .. }) => self.nothing(
                 "wait",
-                "the partition has to change hands: look in the log of the instance that still owns it, and restart that one if it hangs",
+                "the partition must be handed over; check the current owner's log, and restart it if it is hung",
             ),
-            cause if cause.is_claimable() && self.out_of_tries() => later(self.last_claim()),
+            cause if cause.is_claimable() && self.out_of_attempts() => later(self.last_claim()),
             Cause::Unclaimed(_) | Cause::DeadLease(_) => {
-                self.nothing("wait", "an instance may still take it; it can run already")
+                self.nothing("wait", "it is ready to run, and an instance may still claim it")
             }
-            _ => self.nothing("wait", "nothing changes, however long"),
+            _ => self.nothing("wait", "no effect, however long you wait"),
         }
     }
 
     fn retry(&self) -> Remedy {
         if self.held_up_by_something_else() {
-            return self.nothing("retry", "nothing: what keeps it is neither its schedule nor its lease");
+            return self.nothing("retry", "no effect: it isn't blocked by its schedule or its lease");
         }
-        if self.claimable_already() && !self.out_of_tries() {
-            return self.nothing("retry", "nothing new: it can run already");
+        if self.claimable_already() && !self.out_of_attempts() {
+            return self.nothing("retry", "no effect: it is already ready to run");
         }
         let row = &self.facts.row;
         let mut more = Vec::new();
@@ -337,10 +339,12 @@ impl RemedyInputs<'_> {
         }
         let runs = match (self.cause, &row.at_most_once) {
             (Cause::NeverClaimable(NeverClaimable::StateMissing), _) => {
-                "it gets its missing row and runs now"
+                "its missing row is created and it runs now"
             }
-            (_, Some(_)) if row.status.is_failed() => "it runs a second time, though it must run only once",
-            (_, Some(_)) => "it runs now, perhaps a second time, though it must run only once",
+            (_, Some(_)) if row.status.is_failed() => {
+                "it runs a second time, which breaks its at-most-once guarantee"
+            }
+            (_, Some(_)) => "it runs now, which may break its at-most-once guarantee",
             (_, None) => "it runs now",
         };
         let runs = match self.around.standstill() {
@@ -348,7 +352,7 @@ impl RemedyInputs<'_> {
             Some(_) if self.around.any_instance_alive() => {
                 runs.replace(" now", " once the service claims work")
             }
-            Some(_) => runs.replace(" now", " once an instance is alive"),
+            Some(_) => runs.replace(" now", " once an instance is running"),
         };
         Remedy {
             name: "retry",
@@ -362,26 +366,28 @@ impl RemedyInputs<'_> {
     fn release(&self) -> Remedy {
         let row = &self.facts.row;
         if row.instance_id.is_none() {
-            return self.nothing("release", "nothing: no instance holds it");
+            return self.nothing("release", "no effect: it has no lease");
         }
         if self.worked_on() && row.lease_expiry.is_some() {
-            return self.nothing("release", "refused: its instance is alive");
+            return self.nothing("release", "refused: it is leased to a live instance");
         }
         if row.scheduled_for.is_some_and(|time| time > self.around.now()) || self.held_up_by_something_else()
         {
-            return self.nothing("release", "its lease goes, but that is not what keeps it");
+            return self
+                .nothing("release", "no effect: its lease would be cleared, but that isn't what blocks it");
         }
         if self.claimable_already() {
-            return self.nothing("release", "nothing new: its lease ran out, so it can run already");
+            return self
+                .nothing("release", "no effect: its lease has expired, so it is already ready to run");
         }
-        let then = match self.out_of_tries() {
+        let then = match self.out_of_attempts() {
             true => self.last_claim(),
             false => format!("it can run now; {}", self.followers()),
         };
         Remedy {
             name: "release",
             effect: format!("its lease is cleared and {then}"),
-            claimable: self.freed().map(|freed| freed + i64::from(!self.out_of_tries())),
+            claimable: self.freed().map(|freed| freed + i64::from(!self.out_of_attempts())),
             still_blocked_by: self.remaining(),
             command: Some(self.command("release-lease", &[])),
         }
@@ -390,22 +396,22 @@ impl RemedyInputs<'_> {
     fn park(&self) -> Remedy {
         let parked = self.facts.row.parked();
         if matches!(self.cause, Cause::Coalescing(_)) {
-            return self.nothing("park", "refused: its schedule is that of the group");
+            return self.nothing("park", "refused: it is scheduled as part of a group");
         }
         let effect = match self.facts.row.table {
-            _ if parked => "nothing: it is parked already".to_owned(),
+            _ if parked => "no effect: it is already parked".to_owned(),
             WorkTable::Inbox => {
-                "it waits until somebody unparks it, and the others run past it; the service deletes an inbox message after some days".to_owned()
+                "it waits until you unpark it, and other messages bypass it; the service deletes inbox messages after several days".to_owned()
             }
             // A row without a stream has no followers.
             _ if self.facts.row.stream_id.is_none() => {
-                "it waits until somebody unparks it; nothing waits behind it".to_owned()
+                "it waits until you unpark it; it blocks no other messages".to_owned()
             }
             WorkTable::Outbox | WorkTable::Perspective => {
-                format!("it waits until somebody unparks it, and with it {}", match self.lane.followers() {
-                    (0, true) => "everything that comes later in the stream".to_owned(),
-                    (count, true) => format!("{} behind it and whatever comes later", messages(count)),
-                    (_, false) => "all that is behind it, and whatever comes later".to_owned(),
+                format!("it waits until you unpark it, and blocks {}", match self.lane.followers() {
+                    (0, true) => "all later messages in the stream".to_owned(),
+                    (count, true) => format!("{} behind it and any that arrive later", messages(count)),
+                    (_, false) => "the messages behind it and any that arrive later".to_owned(),
                 })
             }
         };
@@ -415,12 +421,14 @@ impl RemedyInputs<'_> {
 
     fn promote(&self) -> Remedy {
         if matches!(self.cause, Cause::NeverClaimable(NeverClaimable::StateMissing)) {
-            return self
-                .nothing("promote", "refused: the service's function would destroy it; retry it first");
+            return self.nothing(
+                "promote",
+                "refused: the service's dead-letter function would destroy it; retry it first",
+            );
         }
         let mut more = match self.around.promotion {
             Promotion::Impossible => {
-                return self.nothing("promote", "impossible: the service keeps no dead letters");
+                return self.nothing("promote", "not available: the service doesn't store dead letters");
             }
             Promotion::NeedsGeneration => vec!["--generation '..'"],
             Promotion::Ready => Vec::new(),
@@ -430,7 +438,7 @@ impl RemedyInputs<'_> {
         let fate = if can_never_run { "given up" } else { "held" };
         Remedy {
             name: "promote",
-            effect: format!("it moves to the dead letters, and is {fate} there; {}", self.followers()),
+            effect: format!("it is dead-lettered and marked as {fate}; {}", self.followers()),
             claimable: self.freed(),
             still_blocked_by: self.remaining(),
             command: Some(self.command("promote", &more)),

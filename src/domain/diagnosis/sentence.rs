@@ -27,8 +27,8 @@ pub(super) fn messages(count: i64) -> String {
 /// Describes the expiry of a lease or lock: `runs out in 4m`, `never runs out`.
 pub(super) fn runs_out(expires: Instant, now: Instant) -> String {
     match expires {
-        Instant::Infinity => "never runs out".to_owned(),
-        expires => format!("runs out {}", expires.relative_to(now)),
+        Instant::Infinity => "never expires".to_owned(),
+        expires => format!("expires {}", expires.relative_to(now)),
     }
 }
 
@@ -47,10 +47,10 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
     let (name, now) = (lane_name(&lane.lane), around.now());
     let Some((facts, cause)) = &lane.subject else {
         return match lane.standing {
-            Standing::Unknown => format!(
-                "{name}: not known; its messages could not be searched within the time limit, and none of them waits for a later time"
-            ),
-            _ => format!("{name} is not stuck: no message waits"),
+            Standing::Unknown => {
+                format!("{name}: status unknown; the search timed out, but no message is scheduled for later")
+            }
+            _ => format!("{name} is not stuck: no messages are waiting"),
         };
     };
     let (id, short) = (named(facts), phrase(facts, cause, now));
@@ -60,27 +60,24 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
     };
     match lane.standing {
         Standing::Blocked if cause.stalls() => {
-            format!("{name} is stuck (needs you): {id} {short}; {}", behind(lane, now))
+            format!("{name} is stuck (needs attention): {id} {short}; {}", behind(lane, now))
         }
         Standing::Blocked if around.standstill().is_none() => {
-            format!("{name} is waiting (continues by itself): {id} {short}; {}", behind(lane, now))
+            format!("{name} is waiting (no action needed): {id} {short}; {}", behind(lane, now))
         }
         Standing::Blocked if around.any_instance_alive() => {
             let standstill = around.standstill().unwrap_or_default();
             format!("{name} is waiting, and {standstill}: {id} {short}; {}", behind(lane, now))
         }
         Standing::Blocked => {
-            format!(
-                "{name} is waiting, and no instance of the service is alive: {id} {short}; {}",
-                behind(lane, now)
-            )
+            format!("{name} is waiting, and no instance is running: {id} {short}; {}", behind(lane, now))
         }
         _ if facts.row.table == WorkTable::Inbox && cause.passed_over() && !stops_everything(cause) => {
-            let needs = if cause.stalls() { "; that one needs you" } else { "" };
-            format!("{name} is not stuck: the other messages run past {id}, which {short}{needs}")
+            let needs = if cause.stalls() { "; that message needs attention" } else { "" };
+            format!("{name} is not stuck: other messages bypass {id}, which {short}{needs}")
         }
-        Standing::Stalled => format!("{name} is stuck (needs you): {id} {short}"),
-        Standing::Moving if cause == &Cause::NotBlocked && !is_used_up(facts) => {
+        Standing::Stalled => format!("{name} is stuck (needs attention): {id} {short}"),
+        Standing::Moving if cause == &Cause::NotBlocked && !has_no_attempts_left(facts) => {
             format!("{name} is not stuck: {first} is next to run")
         }
         _ => format!("{name} is not stuck: {id} {short}"),
@@ -99,10 +96,10 @@ fn behind(lane: &Diagnosed, now: Instant) -> String {
         .and_then(|at| now.since(at))
         .map_or_else(String::new, |waited| format!(", the oldest for {}", coarse(waited)));
     match lane.followers() {
-        (0, true) => "nothing waits behind it yet".to_owned(),
-        (0, false) => "how many messages wait behind it was not counted".to_owned(),
-        (1, true) => format!("1 message waits behind it{oldest}"),
-        (count, true) => format!("{count} messages wait behind it{oldest}"),
+        (0, true) => "nothing is waiting behind it yet".to_owned(),
+        (0, false) => "the messages behind it were not counted".to_owned(),
+        (1, true) => format!("1 message is waiting behind it{oldest}"),
+        (count, true) => format!("{count} messages are waiting behind it{oldest}"),
         (count, false) => format!("at least {} behind it", messages(count)),
     }
 }
@@ -111,98 +108,99 @@ fn behind(lane: &Diagnosed, now: Instant) -> String {
 pub(super) fn asked(facts: &RowFacts, cause: &Cause, first: Option<Uuid>, now: Instant) -> String {
     let (id, own) = (named(facts), phrase(facts, cause, now));
     match first {
-        Some(first) if matches!(cause, Cause::NotBlocked | Cause::Unclaimed(_)) && !is_used_up(facts) => {
-            format!("{id} waits behind {first}, and can run once that one is out of the way")
+        Some(first)
+            if matches!(cause, Cause::NotBlocked | Cause::Unclaimed(_)) && !has_no_attempts_left(facts) =>
+        {
+            format!("{id} is waiting behind {first} and can run once that message no longer blocks it")
         }
-        Some(first) => format!("{id} {own}; it is also behind {first}, and cannot run before that one"),
+        Some(first) => format!("{id} {own}; it is also blocked by {first}"),
         None => format!("{id} {own}"),
     }
 }
 
 /// Whether the next instance that takes the message gives it up without running it.
-fn is_used_up(facts: &RowFacts) -> bool {
+fn has_no_attempts_left(facts: &RowFacts) -> bool {
     facts.row.is_at_cap(backoff::DEFAULT_MAX_ATTEMPTS)
 }
 
 /// Describes the message's state, as the rest of a sentence that begins with its id.
 pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
     match cause {
-        cause if cause.is_claimable() && is_used_up(facts) => {
-            "has used up its attempts, and moves to the dead letters as soon as an instance takes it, unless the service is set to allow more"
+        cause if cause.is_claimable() && has_no_attempts_left(facts) => {
+            "has no attempts left and will be dead-lettered when it is next claimed, unless the service allows more attempts"
                 .to_owned()
         }
         Cause::RetryScheduled(at) if never_tried(facts) => {
-            format!("is scheduled for later, {}", at.relative_to(now))
+            format!("is scheduled to run {}", at.relative_to(now))
         }
-        Cause::RetryScheduled(at) if is_used_up(facts) => {
+        Cause::RetryScheduled(at) if has_no_attempts_left(facts) => {
             let at = at.relative_to(now);
             format!(
-                "has used up its attempts, and is moved to the dead letters {at} unless the service is set to allow more"
+                "has no attempts left and will be dead-lettered {at}, unless the service allows more attempts"
             )
         }
-        Cause::RetryScheduled(at) => format!("failed and is tried again {}", at.relative_to(now)),
-        Cause::Parked => "is parked and never runs by itself".to_owned(),
+        Cause::RetryScheduled(at) => format!("failed and will be retried {}", at.relative_to(now)),
+        Cause::Parked => "is parked and won't run automatically".to_owned(),
         Cause::AtMostOnce(_) => {
-            "must run only once and failed, so the service never tries it again".to_owned()
+            "failed and won't be retried because it is an at-most-once message".to_owned()
         }
         Cause::LiveLease { .. } => "is running".to_owned(),
         Cause::DeadLease(DeadLease::InstanceGone { expires, .. }) => {
-            format!("is held by an instance that is gone; its lease {}", runs_out(*expires, now))
+            format!("is leased to an instance that is gone; the lease {}", runs_out(*expires, now))
         }
         Cause::DeadLease(DeadLease::NotReclaimed { expired, .. }) => {
             format!(
-                "was held by an instance that is gone; its lease ran out {}, and no other instance has taken it yet",
+                "was leased to an instance that is gone; the lease expired {}, and no other instance has claimed it yet",
                 expired.relative_to(now)
             )
         }
         Cause::DeadLease(DeadLease::InstanceAlive { expired, .. }) => {
-            format!("takes longer than its lease, which ran out {}", expired.relative_to(now))
+            format!("is taking longer than its lease, which expired {}", expired.relative_to(now))
         }
         Cause::Unclaimed(unclaimed) => unclaimed_phrase(unclaimed, now),
         Cause::InstanceStopped { .. } => {
-            "waits until another instance takes over its stream, for the one that owned it stopped".to_owned()
+            "is waiting for another instance to take over its stream because the owner stopped".to_owned()
         }
         Cause::AwaitsSequence { until } => {
-            format!("waits until its event has a commit sequence, {} at the latest", until.relative_to(now))
+            format!("is waiting for its event to get a commit sequence (the wait ends {} at the latest)", until.relative_to(now))
         }
         Cause::Coalescing(_) => {
-            "waits to be grouped with others, which the service does by itself".to_owned()
+            "is waiting for the service to group it with other messages".to_owned()
         }
         Cause::NeverClaimable(never) => never_phrase(never, now),
         Cause::FinishedButScheduled(at) if *at == Instant::Infinity => {
-            "is finished but still there, scheduled for never".to_owned()
+            "is finished but still queued, and is scheduled for infinity".to_owned()
         }
         Cause::FinishedButScheduled(at) => {
-            format!("is finished but still there, scheduled {}", at.relative_to(now))
+            format!("is finished but still queued, and is scheduled {}", at.relative_to(now))
         }
         Cause::NotBlocked => "is next to run".to_owned(),
-        Cause::Unknown => "waits for a reason that no known rule explains".to_owned(),
+        Cause::Unknown => "is waiting for an unknown reason".to_owned(),
     }
 }
 
 fn unclaimed_phrase(unclaimed: &Unclaimed, now: Instant) -> String {
     match unclaimed {
-        Unclaimed::NoInstance => "waits, for no instance of the service is alive".to_owned(),
+        Unclaimed::NoInstance => "is waiting because no instance is running".to_owned(),
         Unclaimed::AllIdle => "is waiting because no live instance may claim work".to_owned(),
         Unclaimed::OwnerIdle { .. } => "is waiting because its owner may not claim work".to_owned(),
         Unclaimed::NoValidMap => "is waiting because there is no valid partition map".to_owned(),
         Unclaimed::Owned { live: true, .. } => {
-            "can run now; the instance that owns its stream has not taken it yet".to_owned()
+            "is ready, but the instance that owns its stream hasn't claimed it yet".to_owned()
         }
         Unclaimed::Owned { live: false, .. } => {
-            "can only run on the instance that owns its stream, which is not alive".to_owned()
+            "can only run on the instance that owns its stream, which is not live".to_owned()
         }
-        Unclaimed::NoPartitionOwner { .. } => "waits, for no live instance owns its partition".to_owned(),
+        Unclaimed::NoPartitionOwner { .. } => {
+            "is waiting because no live instance owns its partition".to_owned()
+        }
         Unclaimed::HandoverOverdue { deadline, .. } => {
-            format!(
-                "waits for another instance to take over its partition, which was due {}",
-                deadline.relative_to(now)
-            )
+            format!("is waiting for a partition handover that was due {}", deadline.relative_to(now))
         }
         Unclaimed::NotTaken(claimers) if claimers.is_empty() => {
-            "can run now, but no instance has its share".to_owned()
+            "is ready, but no instance is assigned to it".to_owned()
         }
-        Unclaimed::NotTaken(_) => "can run now; no instance has taken it yet".to_owned(),
+        Unclaimed::NotTaken(_) => "is ready, but no instance has claimed it yet".to_owned(),
     }
 }
 
@@ -214,23 +212,21 @@ fn never_tried(facts: &RowFacts) -> bool {
 fn never_phrase(never: &NeverClaimable, now: Instant) -> String {
     match never {
         NeverClaimable::NoStream => {
-            "has no stream, and cannot run while another instance owns any stream".to_owned()
+            "has no stream and can't run while another instance owns any stream".to_owned()
         }
-        NeverClaimable::StateMissing => {
-            "has no row in wh_inbox_state, so no instance ever sees it".to_owned()
-        }
+        NeverClaimable::StateMissing => "has no row in wh_inbox_state, so no instance can see it".to_owned(),
         NeverClaimable::NoPartition => {
-            "has no partition, so only an owner of the stream could take it".to_owned()
+            "has no partition, so only the stream's owner could claim it".to_owned()
         }
-        NeverClaimable::EventMissing => "is about an event that is not in the event store".to_owned(),
+        NeverClaimable::EventMissing => "refers to an event that is not in the event store".to_owned(),
         NeverClaimable::EventBodyMissing => "can never run because its event has no body".to_owned(),
         NeverClaimable::RewindOverdue => "is waiting for an overdue rewind of the projection".to_owned(),
-        NeverClaimable::EventUnstamped => "is about an event that has no commit sequence yet".to_owned(),
+        NeverClaimable::EventUnstamped => "refers to an event that has no commit sequence yet".to_owned(),
         NeverClaimable::CursorLocked { until } => {
-            format!("waits for the projection's cursor, whose lock {}", runs_out(*until, now))
+            format!("is waiting for the projection's cursor, whose lock {}", runs_out(*until, now))
         }
-        NeverClaimable::CursorRewinding => "waits for the projection's cursor, which is rewinding".to_owned(),
-        NeverClaimable::LeaseWithoutEnd { .. } => "is held by a lease that never ends".to_owned(),
+        NeverClaimable::CursorRewinding => "is waiting for the projection's cursor to rewind".to_owned(),
+        NeverClaimable::LeaseWithoutEnd { .. } => "has a lease that never expires".to_owned(),
     }
 }
 
@@ -245,12 +241,12 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
             format!("it can run{again} {}: {why}", at.relative_exactly(now))
         }
         Cause::Parked => parker(facts, now)
-            .unwrap_or_else(|| "scheduled_for is infinity, and this tool did not do that".to_owned()),
+            .unwrap_or_else(|| "scheduled_for is infinity, but whizbang didn't park it".to_owned()),
         Cause::AtMostOnce(schedule) => at_most_once(facts, schedule, now),
         Cause::LiveLease { instance_id, expires } => {
-            let since = facts.claimed_at.map_or_else(String::new, |at| format!(", since {}", at.ago(now)));
+            let since = facts.claimed_at.map_or_else(String::new, |at| format!(" (claimed {})", at.ago(now)));
             format!(
-                "instance {instance_id}{} works on it{since}; its lease {}",
+                "instance {instance_id}{} is processing it{since}; the lease {}",
                 host(around, *instance_id),
                 runs_out(*expires, now)
             )
@@ -259,27 +255,27 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
         Cause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, around),
         Cause::InstanceStopped { instance_id, freed_by } => takeover(*instance_id, *freed_by, around),
         Cause::AwaitsSequence { .. } => {
-            "the service publishes an event only once it is stamped with its commit sequence, and keeps the order of the stream; the message is sound, but the commit stamper is late"
+            "the commit stamper is late, and the service only publishes events that have a commit sequence, in stream order; the message itself is fine"
                 .to_owned()
         }
         Cause::Coalescing(group) => {
             let behind = match blocks(row, around) {
-                true => "in this release what is behind it in the stream waits for that",
-                false => "nothing waits for it",
+                true => "in this Whizbang version it blocks later messages in the stream until the group is sent",
+                false => "it isn't blocking other messages",
             };
             let late = match late_to_be_grouped(row, now) {
-                true => format!("; it should have been sent by now: {LATE_GROUPING}"),
+                true => format!("; it should have been sent by now, so {LATE_GROUPING}"),
                 false => String::new(),
             };
-            format!("it is collected in group '{group}', and {behind}{late}")
+            format!("it belongs to coalescing group '{group}', and {behind}{late}")
         }
         Cause::NeverClaimable(never) => never_reason(facts, never, around),
         Cause::FinishedButScheduled(_) => {
-            "the service does not look at whether a projection item is finished, so one that is scheduled for later keeps those behind it waiting"
+            "a projection item that is scheduled for later blocks the items behind it, even if it is finished"
                 .to_owned()
         }
-        Cause::NotBlocked => "an instance takes it at its next turn".to_owned(),
-        Cause::Unknown => "see its columns".to_owned(),
+        Cause::NotBlocked => "an instance will claim it on its next poll".to_owned(),
+        Cause::Unknown => "check the row's columns".to_owned(),
     }
 }
 
@@ -297,8 +293,8 @@ fn host(around: &Circumstances, instance: Uuid) -> String {
 fn silent(instance: Uuid, around: &Circumstances) -> String {
     let silent = around.instance(instance).and_then(|one| around.now().since(one.last_heartbeat_at));
     let silent = silent.map_or_else(
-        || "is not registered any more".to_owned(),
-        |silent| format!("has been silent for {}", coarse(silent)),
+        || "is no longer registered".to_owned(),
+        |silent| format!("has sent no heartbeat for {}", coarse(silent)),
     );
     format!("instance {instance}{} {silent}", host(around, instance))
 }
@@ -306,12 +302,16 @@ fn silent(instance: Uuid, around: &Circumstances) -> String {
 /// What becomes of the work of an instance that stopped.
 pub(super) fn takeover(instance: Uuid, freed_by: Instant, around: &Circumstances) -> String {
     let latest = freed_by.relative_to(around.now());
-    format!("{}; another instance takes over its streams, {latest} at the latest", silent(instance, around))
+    format!(
+        "{}; another instance will take over its streams {latest} at the latest",
+        silent(instance, around)
+    )
 }
 
 fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
-    let mut text =
-        format!("it must run only once, so the service parked it when it failed; schedule {schedule}");
+    let mut text = format!(
+        "the service parked it when it failed because it is an at-most-once message of schedule {schedule}"
+    );
     let Some(occurrence) = &facts.occurrence else { return text };
     if let Some(key) = &occurrence.schedule_key {
         text.push_str(&format!(" ('{key}')"));
@@ -320,12 +320,12 @@ fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
         text.push_str(&format!(", fired {}", fired.ago(now)));
     }
     if let Some(next) = occurrence.next_fire_at {
-        let fires = if next > now { "fires next" } else { "was due to fire again" };
+        let fires = if next > now { "next due" } else { "was due to fire again" };
         text.push_str(&format!(", {fires} {}", next.relative_to(now)));
     }
     if let Some(later) = occurrence.later_occurrences.filter(|later| *later > 0) {
-        let (noun, verb) = if later == 1 { ("message", "waits") } else { ("messages", "wait") };
-        text.push_str(&format!("; {later} later {noun} of the schedule {verb} behind it"));
+        let (noun, verb) = if later == 1 { ("message", "is waiting") } else { ("messages", "are waiting") };
+        text.push_str(&format!("; {later} later {noun} from this schedule {verb} behind it"));
     }
     text
 }
@@ -336,24 +336,26 @@ fn dead_lease(facts: &RowFacts, dead: &DeadLease, around: &Circumstances) -> Str
         DeadLease::InstanceGone { instance_id, expires } => {
             let until = match around.freed_by(*instance_id) {
                 Some(freed_by) if freed_by < *expires => {
-                    format!("which is {} at the latest", freed_by.relative_to(now))
+                    format!("which happens {} at the latest", freed_by.relative_to(now))
                 }
-                _ => format!("and it {}", runs_out(*expires, now)),
+                _ => format!("and the lease {}", runs_out(*expires, now)),
             };
             format!(
-                "{}; no other instance may take the message before its lease ends, {until}",
+                "{}; no other instance can claim the message until the lease ends, {until}",
                 silent(*instance_id, around)
             )
         }
         DeadLease::NotReclaimed { instance_id, .. } => {
             let nobody = match around.claimers(facts).as_slice() {
-                [] => "no instance may take it over".to_owned(),
-                claimers => format!("{} can take it over and has not yet", list(claimers)),
+                [] => "no other instance can take over the message".to_owned(),
+                claimers => {
+                    format!("{} can take over the message, but that hasn't happened yet", list(claimers))
+                }
             };
             format!("{}; {nobody}", silent(*instance_id, around))
         }
         DeadLease::InstanceAlive { instance_id, .. } => format!(
-            "instance {instance_id}{} is alive and did not finish in time: it is slow, or hangs",
+            "instance {instance_id}{} is live but didn't finish in time, so it is either slow or hung",
             host(around, *instance_id)
         ),
     }
@@ -362,7 +364,7 @@ fn dead_lease(facts: &RowFacts, dead: &DeadLease, around: &Circumstances) -> Str
 fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstances) -> String {
     let partition = || facts.row.partition_number.unwrap_or_default();
     match unclaimed {
-        Unclaimed::NoInstance => "start an instance of the service; nothing else can run it".to_owned(),
+        Unclaimed::NoInstance => "only the service can run it, so start an instance".to_owned(),
         Unclaimed::AllIdle => around.all_instances_idle().map(|problem| problem.detail).unwrap_or_default(),
         Unclaimed::OwnerIdle { instance_id } => around.describe_idle(*instance_id).unwrap_or_default(),
         Unclaimed::NoValidMap => {
@@ -370,7 +372,7 @@ fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstan
         }
         Unclaimed::Owned { instance_id, live: true } => {
             format!(
-                "instance {instance_id}{} owns the stream and is alive: it is busy, or hangs; look in its log",
+                "instance {instance_id}{} owns the stream and is live, so it is either busy or hung; check its log",
                 host(around, *instance_id)
             )
         }
@@ -381,7 +383,7 @@ fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstan
                 removal.relative_to(around.now())
             ),
             None => format!(
-                "{}, but is connected and owns the stream; no other instance may take the message before that ends",
+                "{}, but is still connected and owns the stream; no other instance can claim the message until that changes",
                 silent(*instance_id, around)
             ),
         },
@@ -393,14 +395,14 @@ fn unclaimed_reason(facts: &RowFacts, unclaimed: &Unclaimed, around: &Circumstan
             )
         }
         Unclaimed::NoPartitionOwner { instance_id: None, .. } => {
-            format!("partition {} belongs to no instance", partition())
+            format!("partition {} has no owner", partition())
         }
         Unclaimed::HandoverOverdue { instance_id, .. } => {
             let owner =
                 instance_id.map_or_else(|| "no instance".to_owned(), |owner| format!("instance {owner}"));
             format!("partition {} still belongs to {owner}", partition())
         }
-        Unclaimed::NotTaken(claimers) => format!("{} may take it", list(claimers)),
+        Unclaimed::NotTaken(claimers) => format!("{} can claim it", list(claimers)),
     }
 }
 
@@ -413,18 +415,18 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
                 list(&around.stream_holders.iter().copied().collect::<Vec<_>>())
             )
         }
-        NeverClaimable::StateMissing => "retry gives it the missing row".to_owned(),
-        NeverClaimable::NoPartition => "partition_number is null and nobody owns the stream".to_owned(),
+        NeverClaimable::StateMissing => "a retry creates the missing row".to_owned(),
+        NeverClaimable::NoPartition => "partition_number is null and the stream has no owner".to_owned(),
         NeverClaimable::EventMissing | NeverClaimable::EventUnstamped => {
             let event = row.event_id.map_or_else(|| "unknown".to_owned(), |id| id.to_string());
             format!(
-                "event {event}; instances take the message again and again ({} times so far) without any error",
+                "the message for event {event} keeps being claimed without reporting an error (claims so far: {})",
                 row.attempts
             )
         }
         NeverClaimable::EventBodyMissing => {
             let event = row.event_id.unwrap_or_default();
-            format!("the body of event {event} is gone, and the item was claimed {} times", row.attempts)
+            format!("the body of event {event} is missing (claims so far: {})", row.attempts)
         }
         NeverClaimable::CursorLocked { .. }
         | NeverClaimable::CursorRewinding
@@ -437,14 +439,14 @@ fn never_reason(facts: &RowFacts, never: &NeverClaimable, around: &Circumstances
                 (None, None) => None,
             };
             let rewind = cursor.rewinding.then(|| match cursor.rewind_flagged_at {
-                Some(at) => format!("it was asked to rewind {}", at.ago(around.now())),
-                None => "it was asked to rewind".to_owned(),
+                Some(at) => format!("a rewind was requested {}", at.ago(around.now())),
+                None => "a rewind was requested".to_owned(),
             });
             held.into_iter().chain(rewind).collect::<Vec<_>>().join("; ")
         }
         NeverClaimable::LeaseWithoutEnd { instance_id } => {
             format!(
-                "instance {instance_id} holds it and lease_expiry is null, so no other instance takes it over"
+                "it is leased to instance {instance_id} and lease_expiry is null, so no other instance will take over"
             )
         }
     }
@@ -468,7 +470,7 @@ pub(super) fn notes(
     let Some(head) = head else { return notes };
     if let Some(ahead) = counts.ahead.filter(|ahead| *ahead > 0) {
         let (verb, which) = if ahead == 1 { ("is", "it") } else { ("are", "the first of them") };
-        let mut note = format!("{} before it {verb} not blocked", messages(ahead));
+        let mut note = format!("{} ahead of it {verb} not blocked", messages(ahead));
         if let Some((facts, cause)) = explained[..head].iter().find(|(_, cause)| cause.needs_attention()) {
             note.push_str(&format!("; {} {}", facts.row.message_id, phrase(facts, cause, now)));
         } else if let Some((facts, cause)) = explained[..head].first() {
@@ -476,9 +478,13 @@ pub(super) fn notes(
         }
         notes.push(note);
     }
-    let goes_on = explained.get(head).is_some_and(|(_, cause)| !cause.stalls());
-    if goes_on && let Some((facts, cause)) = further.iter().find(|(_, cause)| cause.stalls()) {
-        notes.push(format!("behind it {} {}: that one needs you", named(facts), phrase(facts, cause, now)));
+    let resumes = explained.get(head).is_some_and(|(_, cause)| !cause.stalls());
+    if resumes && let Some((facts, cause)) = further.iter().find(|(_, cause)| cause.stalls()) {
+        notes.push(format!(
+            "further back, {} {}; that message needs attention",
+            named(facts),
+            phrase(facts, cause, now)
+        ));
     }
     if around.promotion == Promotion::Impossible {
         return notes;
@@ -489,7 +495,7 @@ pub(super) fn notes(
         let dies = backoff::dies_in(row.table, row.counter(), row.tries(), cap, row.scheduled_for, now);
         if let Some(dies) = dies {
             notes.push(format!(
-                "if it goes on failing, the service moves it to the dead letters in {} at the earliest (after {cap} attempts by default), and what waits behind it then runs past it",
+                "if it keeps failing, the service will dead-letter it in {} at the earliest (after {cap} attempts by default), and the messages behind it will run without it",
                 exact(dies)
             ));
         }

@@ -12,7 +12,7 @@ use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 
 /// Where to look for why messages are not grouped.
-pub(super) const LATE_GROUPING: &str = "look in the service's log for why its coalesce worker is late";
+pub(super) const LATE_GROUPING: &str = "check the service's log to see why the coalesce worker is late";
 
 /// The grace period for grouping a due message, which is the service's longest pause between two tries. The search for
 /// blocked streams uses the same value.
@@ -62,7 +62,7 @@ impl Circumstances {
     pub fn starved(&self, service: Option<&str>) -> Option<String> {
         let starving_row = self.starving_rows.first()?;
         Some(format!(
-            "the inbox is stuck: message {starving_row} has no stream and an interactive priority, so no instance takes it, and while it waits none takes an ordinary message; {} moves it out of the way, and the others run",
+            "the inbox is stuck: message {starving_row} has interactive priority but no stream, so it can't be claimed and blocks all ordinary messages; run {} to unblock them",
             command!("promote {starving_row} --table inbox").of(service)
         ))
     }
@@ -71,11 +71,13 @@ impl Circumstances {
     pub fn unstamped(&self) -> Option<String> {
         let HeldBack { count, first: Some(first) } = self.unstamped else { return None };
         let messages = match count {
-            1 => format!("outbox message {first} waits until its event has"),
-            count => format!("{count} outbox messages ({first} first) wait until their events have"),
+            1 => format!("outbox message {first} is waiting for its event to get"),
+            count => {
+                format!("{count} outbox messages (starting with {first}) are waiting for their events to get")
+            }
         };
         Some(format!(
-            "{messages} a commit sequence, and all that is behind in the stream waits too; the messages are sound: look in the service's log for why its commit stamper is late"
+            "{messages} a commit sequence, which blocks later messages in the stream; the messages are fine, so check the service's log to see why the commit stamper is late"
         ))
     }
 
@@ -84,11 +86,9 @@ impl Circumstances {
         let HeldBack { count, first: Some(first) } = self.grouped else { return None };
         let (messages, they) = match count {
             1 => (format!("outbox message {first}"), "the message is"),
-            count => (format!("{count} outbox messages ({first} first)"), "the messages are"),
+            count => (format!("{count} outbox messages (starting with {first})"), "the messages are"),
         };
-        Some(format!(
-            "{messages} should have been grouped with others and sent by now; {they} sound: {LATE_GROUPING}"
-        ))
+        Some(format!("{messages} should have been grouped and sent by now; {they} fine, so {LATE_GROUPING}"))
     }
 
     /// Reports partitions whose messages nobody claims.
@@ -98,15 +98,15 @@ impl Circumstances {
         let orphans = self.partitions.iter().filter(|owned| owned.instance_id.is_none_or(left));
         let first = orphans.clone().map(|owned| owned.first).min().filter(|_| self.any_instance_alive())?;
         let partitions = match orphans.map(|owned| owned.count).sum::<i64>() {
-            1 => format!("partition {first} has no live owner, so no instance takes its messages"),
+            1 => format!("partition {first} has no live owner, so its messages aren't being claimed"),
             count => {
                 format!(
-                    "{count} partitions ({first} first) have no live owner, so no instance takes their messages"
+                    "{count} partitions (starting with {first}) have no live owner, so their messages aren't being claimed"
                 )
             }
         };
         Some(format!(
-            "{partitions}; look in the logs of the service for why none takes over, and restart an instance"
+            "{partitions}; check the service's logs to see why no instance has taken over, and restart an instance"
         ))
     }
 
@@ -117,10 +117,10 @@ impl Circumstances {
                 if owned.overdue == 1 { "1 partition".to_owned() } else { format!("{} partitions", owned.overdue) };
             match owned.instance_id {
                 Some(owner) => format!(
-                    "instance {owner} should have handed {partitions} over to another by now, whose messages may wait meanwhile; look in its log, and restart it if it hangs"
+                    "instance {owner} is late handing over {partitions}, which may delay messages; check its log, and restart it if it is hung"
                 ),
                 None => format!(
-                    "{partitions} without an owner should have been taken over by now; look in the logs of the service for why not"
+                    "{partitions} without an owner should have been taken over by now; check the service's logs"
                 ),
             }
         })

@@ -48,29 +48,29 @@ impl Survey {
         self.lanes - self.stalled
     }
 
-    /// `1 stream is stuck and needs you, 8 continue by themselves`. `standstill` says why nothing is claimed.
+    /// `1 stream is stuck and needs attention, 8 will resume automatically`. `standstill` says why nothing is claimed.
     pub fn sentence(&self, standstill: Option<&str>, asked: SurveyScope) -> String {
         let by_themselves = match (self.streams.by_themselves(), standstill) {
             (0, _) => None,
-            (1, None) => Some("1 continues by itself".to_owned()),
-            (count, None) => Some(format!("{count} continue by themselves")),
-            (1, Some(why)) => Some(format!("1 would continue by itself, but {why}")),
-            (count, Some(why)) => Some(format!("{count} would continue by themselves, but {why}")),
+            (1, None) => Some("1 will resume automatically".to_owned()),
+            (count, None) => Some(format!("{count} will resume automatically")),
+            (1, Some(why)) => Some(format!("1 would resume automatically, but {why}")),
+            (count, Some(why)) => Some(format!("{count} would resume automatically, but {why}")),
         };
         let stuck = match (self.streams.stuck, self.partial || self.streams.more) {
-            (0, _) if self.partial => "no stream is known to be stuck".to_owned(),
+            (0, _) if self.partial => "no stuck streams were found".to_owned(),
             (0, _) if self.lanes == 0 && asked == SurveyScope::Some => {
-                "no stuck or waiting stream matches".to_owned()
+                "no stuck or waiting streams match".to_owned()
             }
-            (0, _) if self.lanes == 0 => "no stream is stuck or waits".to_owned(),
-            (0, _) if asked == SurveyScope::Some => "no matching stream is stuck".to_owned(),
-            (0, _) => "no stream is stuck".to_owned(),
-            (1, false) => "1 stream is stuck and needs you".to_owned(),
-            (1, true) => "at least 1 stream is stuck and needs you".to_owned(),
-            (count, false) => format!("{count} streams are stuck and need you"),
-            (count, true) => format!("at least {count} streams are stuck and need you"),
+            (0, _) if self.lanes == 0 => "no streams are stuck or waiting".to_owned(),
+            (0, _) if asked == SurveyScope::Some => "no matching streams are stuck".to_owned(),
+            (0, _) => "no streams are stuck".to_owned(),
+            (1, false) => "1 stream is stuck and needs attention".to_owned(),
+            (1, true) => "at least 1 stream is stuck and needs attention".to_owned(),
+            (count, false) => format!("{count} streams are stuck and need attention"),
+            (count, true) => format!("at least {count} streams are stuck and need attention"),
         };
-        let partial = self.partial.then(|| "not all could be looked at".to_owned());
+        let partial = self.partial.then(|| "not all streams could be checked".to_owned());
         [Some(stuck), by_themselves, partial].into_iter().flatten().collect::<Vec<_>>().join(", ")
     }
 }
@@ -98,7 +98,7 @@ mod tests {
     fn said(streams: i64, stuck: i64, partial: bool, any_instance_alive: bool) -> String {
         let survey = of(streams, stuck);
         Survey { partial, ..survey }
-            .sentence((!any_instance_alive).then_some("no instance is alive"), SurveyScope::All)
+            .sentence((!any_instance_alive).then_some("no instance is running"), SurveyScope::All)
     }
 
     fn of(all: i64, stuck: i64) -> Survey {
@@ -109,31 +109,34 @@ mod tests {
 
     #[test]
     fn the_sentence_tells_who_has_to_act() {
-        assert_eq!(said(9, 1, false, true), "1 stream is stuck and needs you, 8 continue by themselves");
-        assert_eq!(said(2, 2, false, true), "2 streams are stuck and need you");
-        assert_eq!(said(1, 0, false, true), "no stream is stuck, 1 continues by itself");
-        assert_eq!(said(0, 0, false, true), "no stream is stuck or waits");
+        assert_eq!(
+            said(9, 1, false, true),
+            "1 stream is stuck and needs attention, 8 will resume automatically"
+        );
+        assert_eq!(said(2, 2, false, true), "2 streams are stuck and need attention");
+        assert_eq!(said(1, 0, false, true), "no streams are stuck, 1 will resume automatically");
+        assert_eq!(said(0, 0, false, true), "no streams are stuck or waiting");
     }
 
     #[test]
     fn under_a_filter_nothing_is_said_of_the_other_streams() {
         let sentence = Survey::default().sentence(None, SurveyScope::Some);
         let moving = of(1, 0).sentence(None, SurveyScope::Some);
-        assert_eq!(moving, "no matching stream is stuck, 1 continues by itself");
-        assert_eq!(sentence, "no stuck or waiting stream matches");
+        assert_eq!(moving, "no matching streams are stuck, 1 will resume automatically");
+        assert_eq!(sentence, "no stuck or waiting streams match");
     }
 
     #[test]
     fn what_is_not_known_is_not_promised() {
-        assert_eq!(said(0, 0, true, true), "no stream is known to be stuck, not all could be looked at");
+        assert_eq!(said(0, 0, true, true), "no stuck streams were found, not all streams could be checked");
         assert_eq!(
             said(3, 3, true, true),
-            "at least 3 streams are stuck and need you, not all could be looked at"
+            "at least 3 streams are stuck and need attention, not all streams could be checked"
         );
         let idle = said(3, 1, false, false);
         assert_eq!(
             idle,
-            "1 stream is stuck and needs you, 2 would continue by themselves, but no instance is alive"
+            "1 stream is stuck and needs attention, 2 would resume automatically, but no instance is running"
         );
     }
 }

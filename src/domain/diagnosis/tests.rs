@@ -277,7 +277,7 @@ fn nothing_blocks_an_inbox() {
         lane(Inbox, vec![row(Inbox, 5), parked.clone()], Counts { waiting: Some(2), ..Counts::default() });
     assert!(!lane.blocks);
     assert_eq!(lane.subject.as_ref().unwrap().0, parked);
-    assert!(lane.verdict.contains("the other messages run past"), "{}", lane.verdict);
+    assert!(lane.verdict.contains("other messages bypass"), "{}", lane.verdict);
 }
 
 #[test]
@@ -297,7 +297,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
     assert_eq!(lane.subject.as_ref().unwrap().0, head);
     assert_eq!(lane.further.len(), 1);
     assert_eq!(lane.further[0].0, next);
-    assert!(lane.notes[0].starts_with("1 message before it is not blocked"), "{:?}", lane.notes);
+    assert!(lane.notes[0].starts_with("1 message ahead of it is not blocked"), "{:?}", lane.notes);
     let remedies: Vec<_> = lane
         .remedies
         .iter()
@@ -313,7 +313,7 @@ fn the_head_is_the_earliest_row_that_blocks() {
             ("release", Some(0), 2, false),
         ]
     );
-    assert!(lane.remedies[2].effect.ends_with("1 more is still in the way"), "{}", lane.remedies[2].effect);
+    assert!(lane.remedies[2].effect.ends_with("1 more is still blocking"), "{}", lane.remedies[2].effect);
 }
 
 #[test]
@@ -385,7 +385,11 @@ fn the_lease_of_a_live_instance_is_stolen_whatever_the_cause() {
             assert!(command.contains(" --steal"), "{command}");
         }
         let release = lane.remedies.iter().find(|remedy| remedy.name == "release").unwrap();
-        assert_eq!(release.effect == "refused: its instance is alive", expiry.is_some(), "{release:?}");
+        assert_eq!(
+            release.effect == "refused: it is leased to a live instance",
+            expiry.is_some(),
+            "{release:?}"
+        );
     }
     let expired = lane_with(Some(Instant::Infinity), Some(ago(1)));
     assert!(
@@ -404,7 +408,7 @@ fn parking_a_row_without_a_stream_freezes_nothing() {
     });
     let lane = lane(Outbox, vec![head], Counts { blockers: 1, ..Counts::default() });
     let park = lane.remedies.iter().find(|remedy| remedy.name == "park").unwrap();
-    assert_eq!(park.effect, "it waits until somebody unparks it; nothing waits behind it");
+    assert_eq!(park.effect, "it waits until you unpark it; it blocks no other messages");
 }
 
 #[test]
@@ -451,13 +455,13 @@ fn where_the_service_keeps_no_dead_letters_none_is_promised() {
         };
         let lane = diagnose(facts, &Circumstances { promotion, ..around() }, None);
         let wait = lane.remedies.iter().find(|remedy| remedy.name == "wait").unwrap().clone();
-        (lane.notes.join("; ").contains("to the dead letters"), wait.claimable, wait.effect)
+        (lane.notes.join("; ").contains("dead-letter"), wait.claimable, wait.effect)
     };
     let (noted, claimable, effect) = advice_for(Promotion::Ready);
     assert_eq!((noted, claimable), (true, Some(9)));
     assert_eq!(
         effect,
-        "in 4m the service moves it to the dead letters without running it (after 10 attempts by default); 9 messages behind it can run"
+        "in 4m the service dead-letters it without running it (after 10 attempts by default); 9 messages behind it can run"
     );
     let (noted, claimable, effect) = advice_for(Promotion::Impossible);
     assert_eq!((noted, claimable), (false, Some(10)));
@@ -484,7 +488,7 @@ fn a_lease_or_lock_without_end_never_runs_out() {
         let effects = lane.remedies.iter().map(|remedy| remedy.effect.clone());
         let texts: Vec<String> = effects.chain(lane.why).chain([lane.verdict]).collect();
         let text = texts.join("; ");
-        assert!(text.contains("never runs out") && !text.contains("runs out never"), "{text}");
+        assert!(text.contains("never expires") && !text.contains("expires never"), "{text}");
         let (_, cause) = lane.subject.unwrap();
         assert_eq!(cause.stalls(), stalls, "{text}");
     }
@@ -503,9 +507,9 @@ fn a_held_cursor_says_by_whom_and_what_for() {
         rewinding: true,
         rewind_flagged_at: None,
     };
-    assert_eq!(why(held.clone()), format!("{OTHER} holds its lock for rewind; it was asked to rewind"));
+    assert_eq!(why(held.clone()), format!("{OTHER} holds its lock for rewind; a rewind was requested"));
     let asked = Cursor { rewinding: true, rewind_flagged_at: Some(ago(5)), ..Cursor::default() };
-    assert_eq!(why(asked), "it was asked to rewind 5m ago");
+    assert_eq!(why(asked), "a rewind was requested 5m ago");
 }
 
 #[test]
@@ -519,7 +523,7 @@ fn a_schedule_that_is_late_is_not_said_to_fire_in_the_past() {
         });
         lane(Outbox, vec![facts], Counts { blockers: 1, ..Counts::default() }).why.unwrap()
     };
-    assert!(why(ahead(3)).ends_with("fires next in 3m"), "{}", why(ahead(3)));
+    assert!(why(ahead(3)).ends_with("next due in 3m"), "{}", why(ahead(3)));
     assert!(why(ago(3)).ends_with("was due to fire again 3m ago"), "{}", why(ago(3)));
 }
 
@@ -529,7 +533,10 @@ fn a_delay_by_a_live_instance_is_not_called_a_refusal() {
     let free = row(Outbox, 5);
     for facts in [owned, free] {
         let verdict = lane(Outbox, vec![facts], Counts { waiting: Some(1), ..Counts::default() }).verdict;
-        assert!(!verdict.contains("does not") && !verdict.contains("takes it"), "{verdict}");
+        assert!(
+            !["does not", "won't", "will claim it"].iter().any(|words| verdict.contains(words)),
+            "{verdict}"
+        );
     }
 }
 
@@ -576,7 +583,7 @@ fn an_instance_that_stopped_is_the_cause_until_it_should_have_been_removed() {
     assert_eq!(
         lane.why.unwrap(),
         format!(
-            "instance {GONE} at h has been silent for 1m; another instance takes over its streams, in 14m at the latest"
+            "instance {GONE} at h has sent no heartbeat for 1m; another instance will take over its streams in 14m at the latest"
         )
     );
     assert_eq!(lane.remedies[0].claimable, Some(3));
@@ -609,7 +616,7 @@ fn without_live_instances_the_advice_is_to_start_the_service() {
         let (_, cause) = lane.subject.as_ref().unwrap();
         assert_eq!((cause.name(), cause.stalls()), ("unclaimed-no-instance", false));
         assert_eq!(offered(&lane), ["wait"]);
-        assert!(lane.remedies[0].effect.contains("start the service"), "{:?}", lane.remedies);
+        assert!(lane.remedies[0].effect.contains("start an instance"), "{:?}", lane.remedies);
     }
     assert_eq!(nobody.instances_needing_no_operator(), [GONE]);
     assert!(nobody.stopped().is_empty());
@@ -639,7 +646,7 @@ fn a_row_that_waits_to_be_grouped_blocks_where_the_era_says_so() {
         // The schedule belongs to the group, so the row needs no parking and resumes by itself.
         let parks = lane.remedies.iter().any(|remedy| remedy.name == "park" && remedy.command.is_some());
         assert!(!grouped_rows_block || !parks, "{:?}", lane.remedies);
-        assert!(!lane.verdict.contains("needs you"), "{}", lane.verdict);
+        assert!(!lane.verdict.contains("needs attention"), "{}", lane.verdict);
     }
 }
 
@@ -685,9 +692,9 @@ fn the_partition_map_overrides_other_ownership() {
     assert!(hindrances(vec![owned(Some(OWN), 0)]).is_empty());
     assert!(
         hindrances(vec![owned(None, 0), owned(Some(OWN), 0)])[0]
-            .starts_with("3 partitions (7 first) have no live owner")
+            .starts_with("3 partitions (starting with 7) have no live owner")
     );
-    assert!(hindrances(vec![owned(Some(OWN), 1)])[0].contains("should have handed 1 partition over"));
+    assert!(hindrances(vec![owned(Some(OWN), 1)])[0].contains("is late handing over 1 partition"));
 }
 
 #[test]
@@ -729,7 +736,9 @@ fn the_requested_message_is_described_when_it_is_not_first() {
     };
     assert_eq!(
         answer_for(id),
-        Some(format!("{id} (OrderPlaced) waits behind {first}, and can run once that one is out of the way"))
+        Some(format!(
+            "{id} (OrderPlaced) is waiting behind {first} and can run once that message no longer blocks it"
+        ))
     );
     assert_eq!(answer_for(first), None);
 }
@@ -744,8 +753,8 @@ fn no_retry_is_promised_after_the_last_attempt() {
         asked: None,
     };
     let lane = diagnose(facts, &Circumstances { promotion: Promotion::Ready, ..around() }, None);
-    assert!(lane.verdict.contains("has used up its attempts"), "{}", lane.verdict);
-    assert!(!lane.verdict.contains("can run"), "{}", lane.verdict);
+    assert!(lane.verdict.contains("has no attempts left"), "{}", lane.verdict);
+    assert!(!lane.verdict.contains("is ready"), "{}", lane.verdict);
     let retry = lane.remedies.iter().find(|remedy| remedy.name == "retry").unwrap();
     assert!(retry.command.as_ref().unwrap().contains("--reset-attempts"), "{retry:?}");
 }

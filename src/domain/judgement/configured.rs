@@ -39,7 +39,7 @@ impl FromStr for StatusCondition {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let wrong = || "not a status; write one from 400 to 599, or 4xx or 5xx".to_owned();
+        let wrong = || "invalid status; expected 400 to 599, 4xx or 5xx".to_owned();
         match text {
             "4xx" => Ok(Self::Class(4)),
             "5xx" => Ok(Self::Class(5)),
@@ -93,7 +93,7 @@ impl FromStr for Pattern {
             return Err(format!("a pattern cannot be longer than {MAX_PATTERN_BYTES} bytes"));
         }
         let compiled = regex_lite::RegexBuilder::new(text).size_limit(MAX_COMPILED_BYTES).build();
-        compiled.map(Self).map_err(|error| format!("not a regular expression: {error}"))
+        compiled.map(Self).map_err(|error| format!("invalid regular expression: {error}"))
     }
 }
 
@@ -117,7 +117,7 @@ impl Rule {
     pub(super) fn tried(&self, case: &Case<'_>, limits: Limits) -> TriedRule {
         let different = self.different(case);
         let judgement = different.is_none().then(|| {
-            let why = "all its conditions hold".to_owned();
+            let why = "all of its conditions match".to_owned();
             // A configured retry ends at the deadline, like any other.
             let (verdict, why) = match self.verdict {
                 Verdict::Retry => limit_retry(case, limits, why),
@@ -125,7 +125,7 @@ impl Rule {
             };
             Judgement { verdict, rule: self.name.clone(), why, attempts_used_up: case.used_up(limits) }
         });
-        let about = different.map_or_else(String::new, |what| format!("another {what}"));
+        let about = different.map_or_else(String::new, |what| format!("different {what}"));
         TriedRule { rule: self.name.clone(), configured: true, judgement, about }
     }
 

@@ -26,15 +26,15 @@ use super::tools::glob::Glob;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Verdict {
-    /// Try the step again, inside its attempts and its deadline
+    /// Retry the step, within its attempt limit and deadline
     Retry,
-    /// Undo the steps before it: the business said no
+    /// Undo the earlier steps, because the request was rejected
     Compensate,
-    /// Take it out of the way: it will not succeed without other data or other code
+    /// Set the message aside, because it can't succeed until the data or code changes
     Quarantine,
-    /// Ask the other side what is true: whether it took effect is not known
+    /// Check with the other system, because it is unknown whether the step took effect
     Probe,
-    /// Call somebody: no rule knows it
+    /// Page someone, because no rule matches the error
     Page,
 }
 
@@ -57,7 +57,7 @@ impl Serialize for Verdict {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not a verdict; allowed: retry, compensate, quarantine, probe, page")]
+#[error("invalid verdict; expected retry, compensate, quarantine, probe or page")]
 pub struct UnknownVerdict;
 
 impl FromStr for Verdict {

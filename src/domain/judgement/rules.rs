@@ -15,50 +15,62 @@ pub struct BuiltIn {
 pub static RULES: &[BuiltIn] = &[
     BuiltIn {
         name: "duplicate",
-        doc: "a duplicate is not poison: what it wanted may be there already",
+        doc: "a duplicate isn't poison, because the data may already be stored",
         holds: duplicate,
     },
     BuiltIn {
         name: "event-body-missing",
-        doc: "a projection item can never run once the body of its event is gone",
+        doc: "a projection item can never run once its event body is deleted",
         holds: event_body_missing,
     },
-    BuiltIn { name: "unreadable", doc: "what cannot be read or is not valid stays so", holds: unreadable },
+    BuiltIn {
+        name: "unreadable",
+        doc: "an unreadable or invalid message will fail on every retry",
+        holds: unreadable,
+    },
     BuiltIn {
         name: "declined",
-        doc: "a decline (402, or in words) is final, however often it was asked for",
+        doc: "a decline (status 402 or a decline message) is final, regardless of retries",
         holds: declined,
     },
     BuiltIn {
         name: "needs-repair",
-        doc: "what is missing or forbidden around the message stays so until somebody mends it",
+        doc: "a missing dependency or permission keeps failing until someone fixes it",
         holds: needs_repair,
     },
     BuiltIn {
         name: "at-most-once",
-        doc: "what may run once only is not tried again: it may have taken effect",
+        doc: "an at-most-once message isn't retried, because it may have taken effect",
         holds: at_most_once,
     },
     BuiltIn { name: "past-deadline", doc: "a transient error after the deadline", holds: past_deadline },
     BuiltIn {
         name: "breaker-open",
-        doc: "a transient error whose breaker opens too late or lets one try through",
+        doc: "a transient error while the circuit breaker is half-open or won't allow calls before the deadline",
         holds: breaker,
     },
     BuiltIn {
         name: "out-of-attempts",
-        doc: "a transient error stays one, however often it was tried; its attempts are used up",
+        doc: "a transient error is still transient when no attempts are left",
         holds: out_of_attempts,
     },
-    BuiltIn { name: "transient", doc: "timeouts, 408, 429, 5xx and broker trouble pass", holds: transient },
+    BuiltIn {
+        name: "transient",
+        doc: "timeouts, 408, 429, 5xx and broker errors are transient",
+        holds: transient,
+    },
     BuiltIn {
         name: "no-outcome",
-        doc: "nobody reported how it ended, so it may have taken effect",
+        doc: "no outcome was reported, so it may have taken effect",
         holds: no_outcome,
     },
-    BuiltIn { name: "repeated", doc: "the same error, often enough, is poison", holds: repeated },
-    BuiltIn { name: "rejected", doc: "any other 4xx is a business reject", holds: rejected },
-    BuiltIn { name: "unknown", doc: "no rule knows it", holds: unknown },
+    BuiltIn {
+        name: "repeated",
+        doc: "a message that keeps failing with the same error is poison",
+        holds: repeated,
+    },
+    BuiltIn { name: "rejected", doc: "any other 4xx is a business rejection", holds: rejected },
+    BuiltIn { name: "unknown", doc: "no other rule matches", holds: unknown },
 ];
 
 impl BuiltIn {
@@ -138,14 +150,14 @@ const MISSING_STATES: [&str; 4] = ["28", "3D", "3F", "42"];
 
 fn duplicate(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let what = case.threw(&DUPLICATE).or_else(|| sqlstate(case, &[UNIQUE_VIOLATION]))?;
-    Some((Verdict::Probe, format!("{what}: what it wanted to store may be there already")))
+    Some((Verdict::Probe, format!("{what}: the data may already be stored")))
 }
 
 /// The number of this failure reason is not known (facts §2), so only the error text decides.
 fn event_body_missing(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let missing = case.error?.contains("EventBodyMissing") || case.says(wording::BODY_MISSING).is_some();
     missing.then(|| {
-        (Verdict::Quarantine, "the event's body is gone, so it can never run; give it up".to_owned())
+        (Verdict::Quarantine, "the event body is missing, so it can never run; give it up".to_owned())
     })
 }
 
@@ -154,12 +166,13 @@ fn unreadable(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let what = reason.map(|reason| reason.to_string());
     let thrown = || case.threw(&UNREADABLE).or_else(|| sqlstate(case, &UNREADABLE_STATES));
     let what = what.or_else(|| thrown().or_else(|| case.says(wording::TOO_LARGE)).map(str::to_owned))?;
-    Some((Verdict::Quarantine, format!("{what}: another try reads the same message")))
+    Some((Verdict::Quarantine, format!("{what}: a retry would read the same message")))
 }
 
 fn declined(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let status = (case.status == Some(402)).then(|| "status 402".to_owned());
-    let why = status.or_else(|| case.says(wording::DECLINED).map(|words| format!("it says `{words}`")))?;
+    let why = status
+        .or_else(|| case.says(wording::DECLINED).map(|words| format!("the error contains `{words}`")))?;
     Some((Verdict::Compensate, why))
 }
 
@@ -172,12 +185,12 @@ fn needs_repair(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let why = status.map(|status| format!("status {status}"));
     let from_error_text = || case.says(wording::BROKEN).or_else(|| sqlstate(case, &MISSING_STATES));
     let why = why.or_else(|| from_error_text().map(str::to_owned))?;
-    Some((Verdict::Page, format!("{why}: no other try helps before somebody mends it")))
+    Some((Verdict::Page, format!("{why}: retrying won't help until someone fixes the cause")))
 }
 
 fn at_most_once(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let what = case.once.then(|| transient_evidence(case))??;
-    Some((Verdict::Probe, format!("{what}, but it may run once only")))
+    Some((Verdict::Probe, format!("{what}, but it is an at-most-once message")))
 }
 
 fn past_deadline(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
@@ -190,11 +203,11 @@ fn breaker(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
     let (breaker, what) = (case.breaker?, transient_evidence(case)?);
     match (breaker, case.deadline) {
         (Breaker::HalfOpen, _) => {
-            Some((Verdict::Probe, format!("{what}, and the breaker lets one try through")))
+            Some((Verdict::Probe, format!("{what}, and the circuit breaker is half-open")))
         }
         (Breaker::Open(Some(until)), Some(deadline)) if until >= deadline => Some((
             limits.after_retries,
-            format!("{what}, and the breaker opens no earlier than the deadline"),
+            format!("{what}, and the circuit breaker won't allow calls before the deadline"),
         )),
         _ => None,
     }
@@ -213,9 +226,9 @@ fn transient(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
 fn tried(case: &Case<'_>, limits: Limits) -> String {
     match case.attempts {
         Some(attempts) if case.used_up(limits) => {
-            format!("; it was tried {attempts} times, and its {} attempts are used up", limits.attempts)
+            format!("; no attempts left ({attempts} of {} used)", limits.attempts)
         }
-        Some(attempts) => format!(", tried {attempts} of {} times", limits.attempts),
+        Some(attempts) => format!(", {attempts} of {} attempts used", limits.attempts),
         None => String::new(),
     }
 }
@@ -225,7 +238,10 @@ fn repeated(case: &Case<'_>, limits: Limits) -> Option<(Verdict, String)> {
     let seen = case.seen().filter(|_| !matches!(case.status, Some(404 | 409 | 410)))?;
     let often = seen >= i64::from(limits.same_error);
     often.then(|| {
-        (Verdict::Quarantine, format!("tried {seen} times with this error; {} are poison", limits.same_error))
+        (
+            Verdict::Quarantine,
+            format!("attempts with this error: {seen} (poison threshold: {})", limits.same_error),
+        )
     })
 }
 
@@ -239,8 +255,8 @@ fn no_outcome(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let silent =
         case.error.is_none() && case.reason.is_none_or(|reason| reason == Reason::UNKNOWN) && !case.dead;
     let why = match (expired, silent) {
-        (true, _) => "its lease ran out before anybody reported how it ended",
-        (_, true) => "it was claimed again and again, and no failure was ever reported",
+        (true, _) => "its lease expired before an outcome was reported",
+        (_, true) => "it was claimed repeatedly without reporting a failure",
         _ => return None,
     };
     Some((Verdict::Probe, why.to_owned()))
@@ -250,7 +266,7 @@ fn unknown(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let what = match (case.error, case.exceptions.first()) {
         (None, _) => "there is no error text",
         (_, Some(kind)) => kind,
-        _ => "the error text names neither an exception nor a status that a rule knows",
+        _ => "the error text contains no known exception or status",
     };
     Some((Verdict::Page, what.to_owned()))
 }
@@ -258,7 +274,7 @@ fn unknown(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 /// Limits a retry verdict: it ends at the deadline, and never applies to an at-most-once message.
 pub(super) fn limit_retry(case: &Case<'_>, limits: Limits, why: String) -> (Verdict, String) {
     if case.once {
-        return (Verdict::Probe, format!("{why}, but it may run once only"));
+        return (Verdict::Probe, format!("{why}, but it is an at-most-once message"));
     }
     let late = |deadline: Instant| deadline <= case.now;
     if case.deadline.is_some_and(late) {

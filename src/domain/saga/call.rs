@@ -40,9 +40,9 @@ pub struct Probe {
 /// Why a saga's id cannot be passed to a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidArgument {
-    #[error("the saga's id begins with a dash, which a command could take for an option")]
+    #[error("the saga id starts with a dash, so a command could mistake it for an option")]
     Option,
-    #[error("the saga's id has a NUL character")]
+    #[error("the saga id contains a NUL character")]
     Nul,
 }
 
@@ -117,7 +117,7 @@ impl Answer {
     pub fn of_json(text: &str) -> (Self, Option<Value>) {
         let unknown = |why: &str| (Self::Unknown(why.to_owned()), None);
         let Ok(value) = serde_json::from_str::<Value>(text) else {
-            return unknown("it did not print JSON");
+            return unknown("its output is not JSON");
         };
         let flag = |name: &str| match value.get(name) {
             None | Some(Value::Null) => Some(None),
@@ -125,11 +125,11 @@ impl Answer {
             Some(_) => None,
         };
         if value.get("durable").is_none() {
-            return unknown("what it printed has no field `durable`");
+            return unknown("its output has no `durable` field");
         }
         match (flag("durable"), flag("unique")) {
             (Some(durable), Some(unique)) => (Self::of(durable, unique), Some(value)),
-            _ => unknown("`durable` or `unique` is neither true, false nor null"),
+            _ => unknown("`durable` and `unique` must be true, false or null"),
         }
     }
 }

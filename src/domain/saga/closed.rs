@@ -21,21 +21,21 @@ impl MessageSaga {
     pub fn objection(&self) -> Option<Objection> {
         let saga = format!("{} {}", self.saga, self.saga_id);
         let closed = |what: &str| {
-            let message = format!("its saga, {saga}, {what}");
+            let message = format!("its saga ({saga}) {what}");
             Some(Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-closed", message))
         };
         let unknown = |why: &str| {
-            let message = format!("whether its saga, {saga}, is closed is unknown: {why}");
+            let message = format!("can't tell whether its saga ({saga}) is closed: {why}");
             Some(Objection::unless(INCLUDE_CLOSED_SAGAS, "saga-unknown", message))
         };
         match &self.standing {
             Ok(Standing::Running) => None,
             Ok(Standing::Compensating) => closed("is being compensated"),
-            Ok(Standing::CompensationFailed) => closed("is being compensated, and that failed"),
+            Ok(Standing::CompensationFailed) => closed("has a failed compensation"),
             Ok(standing @ (Standing::Succeeded | Standing::Failed | Standing::Ended)) => {
-                closed(&format!("is at its end ({standing})"))
+                closed(&format!("has ended ({standing})"))
             }
-            Ok(Standing::Unknown) => unknown("neither its state nor terminal tells"),
+            Ok(Standing::Unknown) => unknown("neither `state` nor `terminal` says whether it has ended"),
             Err(why) => unknown(why),
         }
     }

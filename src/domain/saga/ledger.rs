@@ -68,14 +68,14 @@ pub struct Ledger {
 /// Why a report cannot be compared with the sagas.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UnusableReport {
-    #[error("line {line} is a sum and no payment, for no saga is called '{key}'; remove the line")]
+    #[error("line {line} is a total, not a payment (no saga has the id '{key}'); remove the line")]
     Sum {
         line: u64,
         /// The text in the saga id column.
         key: String,
     },
     /// The report may be about another kind of saga.
-    #[error("none of its payments is of a saga of this kind")]
+    #[error("none of its payments belong to a saga of this kind")]
     Strange,
 }
 
@@ -194,7 +194,7 @@ impl ReportEntry {
     fn sentence(&self) -> String {
         let sum = |(currency, sum): (&Option<String>, &Option<Amount>)| match sum {
             Some(sum) => money(*sum, currency.as_deref()),
-            None => "more than fits".to_owned(),
+            None => "too large to add up".to_owned(),
         };
         let sums: Vec<String> = self.sums.iter().map(sum).collect();
         match (sums.is_empty(), self.captures) {

@@ -79,7 +79,7 @@ impl FromStr for Messages {
         if text == "stream" {
             return Ok(Self::Stream);
         }
-        let wanted = "write `stream`, or a place in the metadata as `metadata.sagaId`";
+        let wanted = "expected `stream` or a metadata path such as `metadata.sagaId`";
         let clause: WhereClause = format!("{text}=").parse().map_err(|_| wanted.to_owned())?;
         match clause.path.split_first() {
             Some((first, rest)) if first == "metadata" && !rest.is_empty() && clause.value.is_empty() => {

@@ -82,7 +82,7 @@ pub fn parse_time(text: &str) -> Result<Instant, String> {
             Ok(time) => Ok(Instant::from_unix_micros(time.timestamp_micros())),
             // A time without a zone would mean a different moment on each machine.
             Err(_) if DateTime::parse_from_rfc3339(&format!("{text}Z")).is_ok() => {
-                Err(format!("'{text}' has no offset; let the query add it with AT TIME ZONE"))
+                Err(format!("'{text}' has no UTC offset; add one in the query with AT TIME ZONE"))
             }
             Err(_) => Err(format!("'{text}' is not a time")),
         },
@@ -130,7 +130,8 @@ mod tests {
         assert_eq!((saga.deadline, saga.terminal, saga.amount), (Some(Instant::Infinity), None, None));
         assert_eq!(saga.more, row(&[("tenant", "acme")]));
         let problems = saga.odd.join("; ");
-        for part in ["started_at '2026-11-30T12:00:00' has no offset", "updated_at 'yesterday' is not a time"]
+        for part in
+            ["started_at '2026-11-30T12:00:00' has no UTC offset", "updated_at 'yesterday' is not a time"]
         {
             assert!(problems.contains(part), "{problems}");
         }

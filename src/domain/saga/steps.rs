@@ -69,15 +69,15 @@ impl Completion {
         completion
     }
 
-    /// `RESERVED without PAID, SHIPPED`; `None` where nothing is known of any step.
+    /// `RESERVED, missing PAID, SHIPPED`; `None` where nothing is known of any step.
     pub fn sentence(&self) -> Option<String> {
         let done = match &self.done[..] {
             [] if self.open.is_empty() && self.unknown.is_empty() => return None,
-            [] => "nothing done".to_owned(),
+            [] => "no steps completed".to_owned(),
             done => done.join(", "),
         };
         let without =
-            if self.open.is_empty() { String::new() } else { format!(" without {}", self.open.join(", ")) };
+            if self.open.is_empty() { String::new() } else { format!(", missing {}", self.open.join(", ")) };
         let unknown = if self.unknown.is_empty() {
             String::new()
         } else {
@@ -108,17 +108,20 @@ mod tests {
     fn partial_completion_names_done_and_open_steps() {
         let expected = ["RESERVED", "PAID", "SHIPPED"];
         let summary = sentence(&expected, &[step("RESERVED", Some("true"))]);
-        assert_eq!(summary.as_deref(), Some("RESERVED without PAID, SHIPPED"));
+        assert_eq!(summary.as_deref(), Some("RESERVED, missing PAID, SHIPPED"));
         let summary = sentence(&expected, &[step("SHIPPED", Some("true")), step("PAID", None)]);
-        assert_eq!(summary.as_deref(), Some("SHIPPED without RESERVED; unknown: PAID"));
-        assert_eq!(sentence(&expected, &[]).as_deref(), Some("nothing done without RESERVED, PAID, SHIPPED"));
+        assert_eq!(summary.as_deref(), Some("SHIPPED, missing RESERVED; unknown: PAID"));
+        assert_eq!(
+            sentence(&expected, &[]).as_deref(),
+            Some("no steps completed, missing RESERVED, PAID, SHIPPED")
+        );
         assert_eq!(sentence(&[], &[]), None);
     }
 
     #[test]
     fn the_last_report_on_a_step_wins() {
         let steps = [step("PAID", Some("true")), step("PAID", Some("false"))];
-        assert_eq!(sentence(&[], &steps).as_deref(), Some("nothing done without PAID"));
+        assert_eq!(sentence(&[], &steps).as_deref(), Some("no steps completed, missing PAID"));
     }
 
     #[test]

@@ -108,7 +108,7 @@ impl Definition {
             test: Test::Progress,
             why: match now.since(moved_at) {
                 Some(long) => format!("no progress for {}", coarse(long)),
-                None => "no progress ever".to_owned(),
+                None => "no progress recorded".to_owned(),
             },
             since: Some(end),
         }));
@@ -120,9 +120,9 @@ impl Definition {
             return;
         };
         let why = if standing == Standing::CompensationFailed {
-            format!("its compensation failed ({state}), and somebody has to finish it")
+            format!("its compensation failed ({state}) and must be finished manually")
         } else if self.dead_end.contains(state) {
-            format!("nothing comes from {state} by itself")
+            format!("it won't leave {state} automatically")
         } else {
             return;
         };

@@ -129,7 +129,7 @@ impl fmt::Display for ErrorSignature {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("not an error signature; it has 16 hexadecimal digits")]
+#[error("invalid error signature; expected 16 hexadecimal digits")]
 pub struct InvalidSignature;
 
 impl FromStr for ErrorSignature {

@@ -75,7 +75,7 @@ mod tests {
     fn an_endless_bound_is_not_answered_with_a_command_that_changes_something() {
         for text in ["infinity", "-infinity", " Never "] {
             let error = Bound::parse(text).unwrap_err();
-            assert!(error.contains("leave it out") && !error.contains("park"), "{text}: {error}");
+            assert!(error.contains("omit it") && !error.contains("park"), "{text}: {error}");
         }
     }
 }

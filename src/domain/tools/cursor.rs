@@ -15,7 +15,7 @@ pub trait Position: Ord + Clone {
 pub struct Cursor(String);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("the cursor is not one of this list")]
+#[error("the cursor doesn't belong to this list")]
 pub struct ForeignCursor;
 
 impl Cursor {

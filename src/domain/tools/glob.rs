@@ -29,9 +29,9 @@ pub enum InvalidGlob {
     #[error("a pattern cannot be longer than {MAX_PATTERN_BYTES} bytes")]
     TooLong,
     /// PostgreSQL text cannot contain NUL.
-    #[error("a pattern cannot hold a NUL character")]
+    #[error("a pattern cannot contain a NUL character")]
     Nul,
-    #[error("a backslash at the end takes no character; write two for a backslash")]
+    #[error("a pattern cannot end with a single backslash; use two to match a backslash")]
     TrailingBackslash,
 }
 

@@ -18,19 +18,19 @@ pub struct WhereClause {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidWhere {
     /// There is no `=` outside of quotes.
-    #[error("no `=`; write PATH=VALUE, as in `customer.id=42` or `items[0].sku=A-1`")]
+    #[error("missing `=`; use PATH=VALUE, such as `customer.id=42` or `items[0].sku=A-1`")]
     NoValue,
     /// A key between two dots, or the whole path, is empty.
-    #[error("a key of the path is empty; write `\"\"` for a key without characters")]
+    #[error("the path has an empty key; use `\"\"` if that is intended")]
     EmptyKey,
     #[error("a quoted key has no closing quote")]
     OpenQuote,
-    #[error("`{0}` cannot stand there; put keys with special characters in quotes, as in `\"a.b\".c=1`")]
+    #[error("unexpected `{0}`; quote keys that contain special characters, such as `\"a.b\".c=1`")]
     Unexpected(char),
-    #[error("an index in brackets is a whole number, as in `items[0]`")]
+    #[error("an index must be a whole number, such as `items[0]`")]
     BadIndex,
     /// PostgreSQL text cannot contain NUL.
-    #[error("a condition cannot hold a NUL character")]
+    #[error("a condition cannot contain a NUL character")]
     Nul,
 }
 
@@ -62,7 +62,7 @@ impl WhereClause {
     /// A hint for an empty result, because a wrong path prefix looks the same as no match.
     pub fn note_when_nothing_found(conditions: &[Self]) -> Option<&'static str> {
         (!conditions.is_empty()).then_some(
-            "nothing here has these texts; the path of --where begins at the top of metadata, scope or body (`t=acme`, `payload.orderNumber=4711`), or with which of them it is (`scope.t=acme`)",
+            "nothing contains these values; a --where path starts at the top level of the metadata, scope or body (`t=acme`, `payload.orderNumber=4711`), or names one of them first (`scope.t=acme`)",
         )
     }
 }

@@ -66,7 +66,7 @@ macro_rules! numbered {
             }
 
             /// Every name, in the order in which they are listed.
-            #[allow(dead_code, reason = "not every one of them is the value of a flag")]
+            #[allow(dead_code, reason = "some of these values are not valid flags")]
             pub fn names() -> impl Iterator<Item = &'static str> {
                 $names.entries.iter().map(|entry| entry.1)
             }

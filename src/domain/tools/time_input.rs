@@ -19,9 +19,10 @@ const FIRST: Instant = Instant::from_unix_micros(-62_167_219_200_000_000);
 const LAST: Instant = Instant::from_unix_micros(253_402_300_799_999_999);
 
 /// The hint for text that is not a time.
-const FORMS: &str = "write `22:00`, `yesterday` or `2026-12-22 22:00` in local time, `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
+const FORMS: &str =
+    "use local time (`22:00`, `yesterday`, `2026-12-22 22:00`), `2026-12-22T21:00:00Z`, `2h ago` or `+2h`";
 
-const SKIPPED: &str = "this local time is skipped by a clock change; give another time, or add a UTC offset";
+const SKIPPED: &str = "this local time is skipped by a clock change; use another time, or add a UTC offset";
 
 /// Parses a past or future TIME: RFC 3339 with an offset, `now`, `+2h` (also `in 2h`), `2h ago`, or a local time such
 /// as `2026-12-22 22:00`, `2026-12-22` or `yesterday 22:00`.
@@ -38,7 +39,7 @@ pub fn parse_coming_time(text: &str, now: Instant) -> Result<Instant, String> {
 
 fn typed(text: &str) -> Result<TypedTime, String> {
     if is_endless(text) {
-        return Err("that never comes; write a time that does, as `+2h`".to_owned());
+        return Err("that time never arrives; use a finite time such as `+2h`".to_owned());
     }
     text.parse()
 }
@@ -76,12 +77,12 @@ impl TypedTime {
         if let Self::Local(day, time) = self {
             let local = on_day(day, time, now).ok_or_else(|| {
                 let time = time.format("%H:%M");
-                format!("has two readings; write `today {time}`, `yesterday {time}` or `tomorrow {time}`")
+                format!("ambiguous time; use `today {time}`, `yesterday {time}` or `tomorrow {time}`")
             })?;
             return match Local.from_local_datetime(&local) {
                 MappedLocalTime::Single(time) => Ok(Instant::from_unix_micros(time.timestamp_micros())),
                 MappedLocalTime::Ambiguous(first, second) => Err(format!(
-                    "comes twice, for the clocks are put back; write `{}` or `{}`",
+                    "this local time occurs twice because of a clock change; use `{}` or `{}`",
                     first.to_rfc3339(),
                     second.to_rfc3339()
                 )),
@@ -91,7 +92,7 @@ impl TypedTime {
         let time = self.saturated(now);
         let fits = matches!(self, Self::At(_)) || (FIRST..=LAST).contains(&time);
         // A saturated time must not reach the database.
-        if fits { Ok(time) } else { Err("too far away; years are 0000 to 9999".to_owned()) }
+        if fits { Ok(time) } else { Err("out of range; the year must be between 0000 and 9999".to_owned()) }
     }
 
     /// Fails if this is a local time that a clock change skips.
@@ -174,7 +175,7 @@ impl FromStr for TypedTime {
             return Ok(Self::Ahead(Duration::ZERO));
         }
         if is_endless(text) {
-            return Err("every time is before or after it; leave it out".to_owned());
+            return Err("an infinite time can't be used as a limit; omit it".to_owned());
         }
         let ahead = text.strip_prefix('+').or_else(|| lower.starts_with("in ").then(|| &text[3..]));
         if let Some(duration) = ahead {
@@ -230,7 +231,7 @@ fn date(text: &str) -> Result<Option<(NaiveDate, &str)>, String> {
     {
         match (read(day_first), read(month_first)) {
             (Some((one, _)), Some((other, _))) if one != other => {
-                return Err(format!("has two readings; write `{one}` or `{other}`"));
+                return Err(format!("ambiguous time; use `{one}` or `{other}`"));
             }
             (None, None) => {}
             (one, other) => return Ok(one.or(other)),
@@ -248,7 +249,7 @@ fn is_endless(text: &str) -> bool {
 fn mistake(text: &str) -> String {
     if parse_duration(text.trim_start_matches('-')).is_ok() {
         let duration = text.trim_start_matches('-');
-        return format!("a duration is not a time; write `+{duration}` or `{duration} ago`");
+        return format!("expected a time, not a duration; use `+{duration}` or `{duration} ago`");
     }
     format!("not a time; {FORMS}")
 }
@@ -256,7 +257,7 @@ fn mistake(text: &str) -> String {
 /// Parses a humantime duration: `90s`, `1h 30m`, `2days`. `M` is a month, `m` a minute.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
     humantime::parse_duration(plain(text)?)
-        .map_err(|_| "not a duration; write for example `90s`, `1h 30m` or `2d`".to_owned())
+        .map_err(|_| "not a duration; use a value such as `90s`, `1h 30m` or `2d`".to_owned())
 }
 
 fn plain(text: &str) -> Result<&str, String> {
@@ -265,7 +266,7 @@ fn plain(text: &str) -> Result<&str, String> {
         return Err("empty".to_owned());
     }
     if contains_control(text) {
-        return Err("holds a control character".to_owned());
+        return Err("contains a control character".to_owned());
     }
     Ok(text)
 }
@@ -304,15 +305,15 @@ mod tests {
     #[test]
     fn each_mistake_says_what_to_write() {
         for (text, part) in [
-            ("infinity", "never comes"),
-            ("-infinity", "never comes"),
-            ("2h", "write `+2h` or `2h ago`"),
-            ("-2h", "write `+2h` or `2h ago`"),
-            ("22:00", "write `today 22:00`, `yesterday 22:00`"),
+            ("infinity", "never arrives"),
+            ("-infinity", "never arrives"),
+            ("2h", "use `+2h` or `2h ago`"),
+            ("-2h", "use `+2h` or `2h ago`"),
+            ("22:00", "use `today 22:00`, `yesterday 22:00`"),
             ("24:00", "not a time"),
-            ("12/01/2026", "has two readings; write `2026-01-12` or `2026-12-01`"),
-            ("03.04.2026 10:00", "has two readings; write `2026-04-03` or `2026-03-04`"),
-            ("22.12.26", "write `22:00`, `yesterday` or `2026-12-22 22:00`"),
+            ("12/01/2026", "ambiguous time; use `2026-01-12` or `2026-12-01`"),
+            ("03.04.2026 10:00", "ambiguous time; use `2026-04-03` or `2026-03-04`"),
+            ("22.12.26", "`22:00`, `yesterday`, `2026-12-22 22:00`"),
             ("10pm", "not a time"),
             ("yesterdays", "not a time"),
             ("2026-02-30T00:00:00Z", "not a time"),
@@ -320,8 +321,8 @@ mod tests {
             ("ago", "not a time"),
             ("", "empty"),
             ("+2h\0", "control character"),
-            ("+900000000y", "too far away"),
-            ("900000y ago", "too far away"),
+            ("+900000000y", "out of range"),
+            ("900000y ago", "out of range"),
         ] {
             let error = shown(text).unwrap_err();
             assert!(error.contains(part), "{text}: {error}");

@@ -65,8 +65,8 @@ impl MessageTrace {
                 None => "not stamped, so projections cannot see it".to_owned(),
             };
             let body = match (event.has_body, event.ephemeral()) {
-                (true, _) => "body there",
-                (false, true) => "body reaped, as is normal for an ephemeral event",
+                (true, _) => "body stored",
+                (false, true) => "body deleted, which is normal for an ephemeral event",
                 (false, false) => "BODY MISSING",
             };
             let entry = Entry::new(event.created_at, "event stored", format!("{place}{stamp}, {body}"));
@@ -93,7 +93,7 @@ impl MessageTrace {
                 letter.dead_lettered_at,
                 "dead-lettered",
                 format!(
-                    "from {what}, {} after {} attempts{by}, under {}: {error}",
+                    "from {what}, {} (attempts: {}){by}, generation {}: {error}",
                     letter.failure_reason, letter.attempts, letter.generation
                 ),
             )
@@ -101,13 +101,13 @@ impl MessageTrace {
         );
         if let Some(time) = row.last_recovery_at.filter(|time| Some(*time) != letter.recovered_at) {
             entries.push(
-                Entry::new(time, "recovery began", format!("number {}", letter.recovery_attempts)).of(id),
+                Entry::new(time, "recovery began", format!("attempt {}", letter.recovery_attempts)).of(id),
             );
         }
         if let Some(time) = letter.recovered_at {
             let detail = match row.never_ran() {
                 true => NEVER_RAN.to_owned(),
-                false => format!("put back into the work table, recovery {}", letter.recovery_attempts),
+                false => format!("requeued by recovery attempt {}", letter.recovery_attempts),
             };
             entries.push(Entry::new(time, "recovered", detail).of(id));
         }
@@ -155,13 +155,13 @@ impl MessageTrace {
         }
         for cursor in &self.cursors {
             let place = match (cursor.last_event_id, self.event_id()) {
-                (None, _) => "has applied no event of the stream",
-                (Some(last), Some(event)) if last == event => "stands at this event",
-                (Some(last), Some(event)) if last > event => "stands after this event",
-                (Some(_), Some(_)) => "stands before this event",
-                (Some(_), None) => "stands at an event of the stream",
+                (None, _) => "hasn't applied any events from the stream",
+                (Some(last), Some(event)) if last == event => "is at this event",
+                (Some(last), Some(event)) if last > event => "is past this event",
+                (Some(_), Some(_)) => "hasn't reached this event",
+                (Some(_), None) => "is at an unknown position relative to this event",
             };
-            let rewinding = if cursor.rewinding { ", flagged to rewind" } else { "" };
+            let rewinding = if cursor.rewinding { ", flagged for rewind" } else { "" };
             let error =
                 cursor.error.as_deref().map(|error| format!(": {}", first_line(error))).unwrap_or_default();
             let detail = format!("{} {place}{rewinding}{error}", cursor.perspective_name);

@@ -24,7 +24,7 @@ impl MessageTrace {
         }
         places.extend(self.unread().cloned());
         if places.is_empty() {
-            places.push("in no table any more; a work row is deleted when it is done".to_owned());
+            places.push("no longer in any table; queue rows are deleted once they are processed".to_owned());
         }
         places
     }
@@ -37,11 +37,11 @@ impl MessageTrace {
             let next = letter.next(self.recovery);
             format!("dead letter {}: {}", letter.dead_letter_id, letter.outlook(next, Some(service)))
         });
-        let unread = self.unread().map(|what| format!("not known: {what}"));
+        let unread = self.unread().map(|what| format!("unknown: {what}"));
         let mut next: Vec<String> = work.chain(dead).chain(unread).collect();
         if next.is_empty() {
             let never_ran = self.dead.iter().any(Incarnation::never_ran);
-            next.push(format!("nothing; {}", if never_ran { NEVER_RAN } else { "it waits nowhere" }));
+            next.push(format!("nothing; {}", if never_ran { NEVER_RAN } else { "it is not in any queue" }));
         }
         next
     }
@@ -53,27 +53,29 @@ impl MessageTrace {
         if let Some(row) = self.work.iter().find(|row| row.processed_at.is_none()) {
             let id = row.message_id;
             return match row.state_missing {
-                true => line(self.command("retry", row, ""), "gives it the row that it lacks"),
-                false => line(command!("stream blocked {id}"), "tells what keeps it waiting, and what helps"),
+                true => line(self.command("retry", row, ""), "creates its missing state row"),
+                false => {
+                    line(command!("stream blocked {id}"), "explains why it is waiting and what you can do")
+                }
             };
         }
         let open = self.dead.iter().find(|row| row.letter.recovered_at.is_none())?;
         let id = open.letter.dead_letter_id;
         match only_by_service(self.recovery, &open.letter) {
             _ if open.letter.next(self.recovery) == Next::InQueue => None,
-            true => line(command!("dlq retry-by-service {id}"), "has the service put it back"),
-            false => line(command!("replay {id}"), "puts it back where it was"),
+            true => line(command!("dlq retry-by-service {id}"), "asks the service to requeue it"),
+            false => line(command!("replay {id}"), "returns it to its original queue"),
         }
     }
 
     fn next_of(&self, row: &WorkRow, now: Instant, service: &str) -> String {
         let command = |verb: &str, flags: &str| self.command(verb, row, flags).of(service);
         if row.processed_at.is_some() {
-            return "nothing; it is processed".to_owned();
+            return "nothing; it has been processed".to_owned();
         }
         if row.state_missing {
             return format!(
-                "nothing; its row in wh_inbox_state is missing, so no instance sees it; {} adds it",
+                "nothing; no instance can see it because its wh_inbox_state row is missing (run {} to add it)",
                 command("retry", "")
             );
         }
@@ -81,23 +83,23 @@ impl MessageTrace {
             // The service parks an occurrence when it fails; one that an operator parked may never have run.
             return match &row.at_most_once {
                 Some(schedule) if row.status.is_failed() => format!(
-                    "nothing; it belongs to schedule {schedule}, must run only once, and failed; {} moves it out of the way",
+                    "nothing; it is an at-most-once message of schedule {schedule} and it failed (run {} to dead-letter it)",
                     command("promote", "")
                 ),
                 guarded => {
                     let flag = if guarded.is_some() { " --break-at-most-once" } else { "" };
-                    format!("nothing; it is parked until somebody runs {}", command("unpark", flag))
+                    format!("nothing; it is parked until someone runs {}", command("unpark", flag))
                 }
             };
         }
         if row.coalesce_group.is_some() {
-            return "it waits to be grouped with others, which the service does by itself".to_owned();
+            return "the service will group it with other messages".to_owned();
         }
         // Such a lease counts as running, but nothing ever ends it.
         if let (Some(holder), None) = (row.instance_id, row.lease_expiry) {
             let steal = if self.live.contains(&holder) { " --steal" } else { "" };
             return format!(
-                "nothing; instance {holder} holds it by a lease that never ends; {} clears it",
+                "nothing; instance {holder} has a lease on it that never expires (run {} to clear it)",
                 command("release-lease", steal)
             );
         }
@@ -105,15 +107,17 @@ impl MessageTrace {
             let expiry = row.lease_expiry.unwrap_or(now).relative_exactly(now);
             let holder = row.instance_id.map(|id| id.to_string()).unwrap_or_default();
             return match row.instance_id.is_some_and(|id| self.live.contains(&id)) {
-                true => format!("instance {holder} works on it; its lease ends {expiry}"),
+                true => format!("instance {holder} is processing it; the lease expires {expiry}"),
                 false => {
-                    format!("instance {holder} is gone; another can run it when the lease ends, {expiry}")
+                    format!(
+                        "instance {holder} is gone; another instance can run it when the lease expires {expiry}"
+                    )
                 }
             };
         }
         let fatal = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
         let death = if fatal {
-            "; the service then moves it to the dead letters without running it, unless it is set to allow more attempts"
+            "; the service will then dead-letter it without running it, unless it allows more attempts"
         } else {
             ""
         };
@@ -127,10 +131,12 @@ impl MessageTrace {
                 let look = command!("stream blocked {}", row.message_id).of(service);
                 match fatal {
                     true => format!(
-                        "it has used up its attempts, so the service moves it to the dead letters without running it, unless it is set to allow more; {} has it run once more",
+                        "it has no attempts left, so the service will dead-letter it without running it, unless it allows more attempts; use {} to run it once more",
                         command("retry", " --reset-attempts")
                     ),
-                    false => format!("an instance runs it unless its stream is stuck, which {look} tells"),
+                    false => {
+                        format!("an instance will run it unless its stream is stuck (check with {look})")
+                    }
                 }
             }
         }
@@ -153,7 +159,7 @@ fn place(row: &WorkRow) -> String {
     } else if row.instance_id.is_some() {
         "leased"
     } else if row.status.contains(MessageStatus::FAILED) {
-        "failed, to be retried"
+        "failed, waiting for a retry"
     } else {
         "waiting"
     };

@@ -111,7 +111,7 @@ async fn partitions_without_a_live_owner_are_named() {
     for (deadline, is_overdue) in [("1h", false), ("-1h", true)] {
         db.execute(&hand_over(deadline)).await;
         assert_eq!(lane(&db, stream, WorkTable::Outbox)["cause"] == "partition-handover-overdue", is_overdue);
-        assert_eq!(told(&db, message, "should have handed"), [is_overdue, is_overdue, false, is_overdue]);
+        assert_eq!(told(&db, message, "is late handing over"), [is_overdue, is_overdue, false, is_overdue]);
         screens.add_text(deadline, next_step(&db, message));
     }
     db.execute("DELETE FROM orders_svc.wh_partition_ownership WHERE partition_number = 0").await;

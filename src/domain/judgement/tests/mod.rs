@@ -321,7 +321,7 @@ fn rules_are_listed_up_to_the_deciding_one() {
     let names: Vec<&str> = tried.iter().map(|tried| tried.rule.as_str()).collect();
     assert_eq!(names.first(), Some(&"own"));
     assert_eq!(names.last(), Some(&"transient"));
-    assert_eq!(tried[0].about, "another status");
+    assert_eq!(tried[0].about, "different status");
     assert_eq!(tried.iter().filter(|tried| tried.judgement.is_some()).count(), 1);
 }
 

@@ -201,7 +201,7 @@ pub enum Proposal {
 }
 
 /// The reason for not compensating a saga that ended without leaving an effect.
-pub const NOTHING_LEFT: &str = "it is at its end, and no probe finds anything left to undo";
+pub const NOTHING_LEFT: &str = "it has ended, and the probes found nothing left to undo";
 
 impl Definition {
     /// Names a built-in invariant of this kind of saga. Configured names have no colon, so they cannot collide.
@@ -236,28 +236,28 @@ impl Definition {
         let human = |why: &str| Proposal::Human(why.to_owned());
         match standing {
             Standing::CompensationFailed => {
-                return human("its compensation failed, and somebody has to finish it");
+                return human("its compensation failed and must be finished manually");
             }
-            Standing::Unknown => return human("it is not known whether it is at its end"),
-            _ if replies.is_empty() => return human("it has no probe, so that nothing can be proved"),
+            Standing::Unknown => return human("can't tell whether it has ended"),
+            _ if replies.is_empty() => return human("it has no probes, so nothing can be verified"),
             _ => {}
         }
         let silent = replies.iter().find_map(|reply| {
             let why = reply.answer.why()?;
-            Some(Proposal::Wait(format!("{} does not tell: {why}", reply.probe)))
+            Some(Proposal::Wait(format!("{} is inconclusive: {why}", reply.probe)))
         });
         let nothing_left = replies.iter().all(|reply| reply.answer == Answer::NotDurable);
         // A second compensation while the saga's own is running could undo things twice.
         match (standing, &silent) {
             (Standing::Compensating, Some(silent)) => return silent.clone(),
             (Standing::Compensating, None) if !overdue => {
-                return Proposal::Wait("the service compensates it".to_owned());
+                return Proposal::Wait("the service is compensating it".to_owned());
             }
             (Standing::Compensating, None) if !nothing_left => return Proposal::NotUndone,
             _ => {}
         }
         if policy == RepairPolicy::Human {
-            return human("the policy leaves it to a person");
+            return human("the policy requires a manual decision");
         }
         if let Some(silent) = silent {
             return silent;
@@ -265,18 +265,18 @@ impl Definition {
         let compensate = || match self.compensate {
             _ if standing.terminal() == Some(true) && nothing_left => human(NOTHING_LEFT),
             Some(_) => Proposal::Make(Repair::Compensate),
-            None => human("the configuration does not say how it is compensated"),
+            None => human("no compensation is configured for it"),
         };
         match policy {
             RepairPolicy::Human | RepairPolicy::Compensate => compensate(),
             RepairPolicy::ProbeAndComplete if standing.terminal() == Some(true) => {
-                human("it is at its end already, and cannot be completed")
+                human("it has already ended and can't be completed")
             }
             RepairPolicy::ProbeAndComplete => match unproved(replies) {
                 None if self.complete.is_some() => Proposal::Make(Repair::Complete),
-                None => human("all of it is done, and the configuration does not say how it is completed"),
+                None => human("all of its steps are done, but no completion is configured for it"),
                 Some(Answer::NotDurable) => compensate(),
-                Some(_) => human("an effect is there more than once, or nothing proves that it is not"),
+                Some(_) => human("an effect was applied more than once, or that can't be ruled out"),
             },
         }
     }
