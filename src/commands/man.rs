@@ -12,10 +12,10 @@ use crate::ui::Console;
 
 #[derive(Args, Clone, Debug)]
 pub struct Man {
-    /// The command, such as `dlq list`; without it the page of the program
+    /// Command to show, such as `dlq list` [default: the main page]
     #[arg(value_name = "COMMAND", conflicts_with = "dir")]
     command: Vec<String>,
-    /// Write the pages of all commands to this folder
+    /// Write the manual pages for all commands to this directory
     #[arg(long, value_name = "FOLDER")]
     dir: Option<PathBuf>,
 }
@@ -27,14 +27,14 @@ impl Man {
         let pages = pages(program)?;
         let Some(folder) = &self.dir else {
             let page = pages.into_iter().find(|page| Some(&page.name) == name.as_ref()).ok_or_else(|| {
-                Error::usage(format!("there is no command '{}'", self.command.join(" ")))
-                    .hint(format!("{} lists the commands", command!("help all")))
+                Error::usage(format!("unknown command '{}'", self.command.join(" ")))
+                    .hint(format!("run {} to list all commands", command!("help all")))
             })?;
             console.print(&page.text)?;
             return Ok(ExitStatus::Ok);
         };
         let failure = |cause| {
-            let message = format!("could not write the manual pages into {}", folder.display());
+            let message = format!("could not write the manual pages to {}", folder.display());
             Error::new(ExitStatus::Failed, message).because(cause)
         };
         std::fs::create_dir_all(folder).map_err(failure)?;
@@ -83,7 +83,7 @@ fn render(command: &clap::Command, pages: &mut Vec<Page>) -> Result<()> {
     for below in command.get_subcommands().filter(|below| !below.is_hide_set()) {
         render(below, pages)?;
     }
-    let bug = |cause: anyhow::Error| Error::bug("a manual page cannot be rendered").because(cause);
+    let bug = |cause: anyhow::Error| Error::bug("could not render a manual page").because(cause);
     let page = clap_mangen::Man::new(command.clone()).source(concat!("whizbang ", env!("CARGO_PKG_VERSION")));
     let mut text = Vec::new();
     page.render(&mut text).map_err(|error| bug(error.into()))?;
@@ -102,7 +102,7 @@ fn exit_status() -> String {
     }
     section.control("PP", []);
     section.text([roman(
-        "check alone answers as monitoring plugins do: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN, whatever went wrong.",
+        "The check command is the exception. It always uses the monitoring plugin exit codes, even for errors: 0 OK, 1 WARNING, 2 CRITICAL, 3 UNKNOWN.",
     )]);
     section.to_roff()
 }

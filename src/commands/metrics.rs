@@ -31,13 +31,13 @@ use crate::view::{Exposition, Family, Format};
 
 #[derive(Args, Clone, Debug)]
 pub struct Metrics {
-    /// Write to this file, for the textfile collector of the node exporter; the file is replaced as a whole
+    /// Write to this file for the node exporter's textfile collector, replacing it atomically
     #[arg(long, value_name = "PATH")]
     textfile: Option<PathBuf>,
-    /// How many message types are counted one by one; all others count as "other"
+    /// Number of message types to report individually; the rest are grouped as "other"
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = at_least(0_i64))]
     types: i64,
-    /// From how many attempts on a message counts as one that fails again and again
+    /// Number of attempts at which a message counts as repeatedly failing
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(0_i32))]
     min_attempts: i32,
 }
@@ -98,11 +98,13 @@ impl Metrics {
     /// Opens the file, if there is one, so that it is known to be writable before any database is asked.
     fn destination(&self, console: &mut Console) -> Result<Option<Destination>> {
         if console.layout().format != Format::Table {
-            return Err(Error::usage("metrics have a format of their own").hint("leave out `--output`"));
+            return Err(
+                Error::usage("metrics are always printed in Prometheus format").hint("remove `--output`")
+            );
         }
         let file = self.textfile.as_deref().map(|path| Destination::create(path, true)).transpose()?;
         if self.textfile.as_ref().is_some_and(|path| path.extension().is_none_or(|end| end != "prom")) {
-            console.warn("the textfile collector reads only files whose names end in .prom");
+            console.warn("the textfile collector only reads files ending in .prom");
         }
         Ok(file)
     }
@@ -121,7 +123,7 @@ impl Metrics {
         services.iter().for_each(|metrics| metrics.expose(&mut exposition, partial_view));
         exposition.comments.extend(depth::warning(context));
         for error in services.iter().flat_map(|metrics| &metrics.vitals.errors) {
-            context.console.warn(&format!("left out: {}", error.with_causes()));
+            context.console.warn(&format!("some metrics were omitted: {}", error.with_causes()));
         }
         Ok((exposition, Vitals::status(services.iter().map(|metrics| &metrics.vitals))))
     }
@@ -345,53 +347,47 @@ const STATES: [(WorkState, &str); 6] = [
 static FAMILIES: &[Family] = &[
     Family::gauge(
         "whizbang_partial",
-        "With --quick or --partial-view: 1 if the counts of the service are lower bounds.",
+        "With --quick or --partial-view: 1 if the service's counts are lower bounds.",
     ),
-    Family::gauge("whizbang_up", "1 if the database answered in full, else 0."),
-    Family::gauge("whizbang_collected_timestamp_seconds", "When this was read, by the clock of the server."),
+    Family::gauge("whizbang_up", "1 if the database was read completely, otherwise 0."),
+    Family::gauge("whizbang_collected_timestamp_seconds", "When the metrics were collected, by the database server's clock."),
     Family::gauge(
         "whizbang_check_state",
-        "How each check of `whizbang check` stands by its default ranges: 0 ok, 1 warning, 2 critical, 3 unknown.",
+        "State of each `whizbang check` check with its default thresholds: 0 ok, 1 warning, 2 critical, 3 unknown.",
     ),
     Family::gauge("whizbang_check_acknowledged", "1 while an acknowledgement silences the check, else 0."),
     Family::gauge(
         "whizbang_check_value",
-        "What each check measured, in the unit and by the name that `whizbang check` gives it.",
+        "Value measured by each check, with the same name and unit as in `whizbang check`.",
     ),
-    Family::gauge("whizbang_work_rows", "Unprocessed rows of a work table by state."),
-    Family::gauge("whizbang_failed_work_rows", "Unprocessed rows with the Failed bit."),
-    Family::gauge("whizbang_poison_candidates", "Unprocessed rows whose attempts reach the threshold."),
+    Family::gauge("whizbang_work_rows", "Unprocessed rows by work table and state."),
+    Family::gauge("whizbang_failed_work_rows", "Unprocessed rows with the Failed bit set."),
+    Family::gauge("whizbang_poison_candidates", "Unprocessed rows that have reached the attempt threshold."),
     Family::gauge(
         "whizbang_oldest_waiting_row_age_seconds",
-        "How long ago the oldest row was stored that nothing about itself keeps from being claimed; 0 without any.",
+        "Age of the oldest row whose own state allows it to be claimed; 0 if there is none.",
     ),
     Family::gauge(
         "whizbang_blocked_streams",
-        "Heads of streams that block the rows behind them; absent where not all could be looked at.",
+        "Stream heads that block later rows; omitted if the scan was incomplete.",
     ),
     Family::gauge(
         "whizbang_stalled_streams",
-        "Heads of streams that never move by themselves; absent where not all could be looked at.",
+        "Stream heads that are stuck until someone intervenes; omitted if the scan was incomplete.",
     ),
     Family::gauge("whizbang_dead_letters", "Dead letters by status."),
     Family::gauge(
         "whizbang_unrecovered_dead_letters_by_reason",
-        "Dead letters that are neither recovered nor given up, by why they died.",
+        "Dead letters that are neither recovered nor given up, by failure reason.",
     ),
     Family::gauge(
         "whizbang_unrecovered_dead_letters_by_type",
-        "Dead letters that are neither recovered nor given up, by message type: the most frequent ones, and all others.",
+        "Dead letters that are neither recovered nor given up, by message type; less frequent types are grouped as other.",
     ),
-    Family::gauge("whizbang_instances", "Registered instances of the service, alive or gone."),
-    Family::gauge(
-        "whizbang_open_findings",
-        "What violates an invariant and nobody has settled, as of the last checks.",
-    ),
-    Family::gauge("whizbang_invariants_checked_timestamp_seconds", "When an invariant was checked last."),
-    Family::gauge("whizbang_open_operations", "Operations of operators that are planned or under way."),
-    Family::counter("whizbang_operations_total", "Operations of operators that have ended."),
-    Family::counter(
-        "whizbang_operation_items_total",
-        "Items of operations that have ended, by what became of them.",
-    ),
+    Family::gauge("whizbang_instances", "Registered service instances, live or gone."),
+    Family::gauge("whizbang_open_findings", "Unresolved invariant violations as of the latest checks."),
+    Family::gauge("whizbang_invariants_checked_timestamp_seconds", "When an invariant was last checked."),
+    Family::gauge("whizbang_open_operations", "Operations that are planned or in progress."),
+    Family::counter("whizbang_operations_total", "Operations that have ended."),
+    Family::counter("whizbang_operation_items_total", "Items in ended operations, by result."),
 ];

@@ -94,11 +94,11 @@ pub(super) struct NeedRow {
 }
 
 pub(super) const COLUMNS: &[Field<NeedRow>] = &[
-    Column::new("check", "the check of `whizbang check` that found it").shows(|need| need.check.into()),
-    Column::new("state", "warning, critical, or unknown where it could not be found out")
+    Column::new("check", "the `whizbang check` check that found it").shows(|need| need.check.into()),
+    Column::new("state", "warning, critical, or unknown if the check has no result")
         .shows(|need| need.state.word().into()),
-    Column::new("text", "what is the matter").shows(|need| need.text.clone().into()),
-    Column::new("command", "what to begin with").shows(|need| need.command.line().into()),
+    Column::new("text", "description of the problem").shows(|need| need.text.clone().into()),
+    Column::new("command", "the command to run first").shows(|need| need.command.line().into()),
     Column::new("remedy", "the cause and how to fix it, if the service itself is at fault")
         .wide()
         .shows(|need| need.remedy.clone().into()),

@@ -32,5 +32,5 @@ pub async fn instead(context: &mut Context<'_>, id: Uuid) -> Result<String> {
 }
 
 pub fn nothing_known(id: Uuid) -> String {
-    format!("nothing is known of {id}: no row, dead letter, event or stream that an index finds has it")
+    format!("{id} was not found in an indexed search of messages, dead letters, events and streams")
 }

@@ -16,7 +16,7 @@ use crate::flags::reason::ChangeFlags;
 #[derive(Args, Clone, Debug)]
 pub struct Park {
     // Must come before the flattened flags, whose help heading carries over to later fields.
-    /// Until when, rather than until it is unparked: +2h, or a time as 2026-01-31T08:00:00Z
+    /// Park until this time, such as +2h or 2026-01-31T08:00:00Z [default: until unparked]
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
     #[command(flatten)]

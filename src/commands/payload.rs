@@ -14,13 +14,13 @@ use crate::view::Cell;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
 pub struct PayloadFlags {
-    /// Show the body, redacted
+    /// Show the message body with sensitive values redacted
     #[arg(long)]
     pub payload: bool,
-    /// Show the body as it is stored, secrets included
+    /// Show the message body as stored, including secrets
     #[arg(long, conflicts_with = "payload")]
     pub raw: bool,
-    /// Why, for the record.
+    /// The reason, for the audit log.
     #[command(flatten)]
     pub look: LookFlags,
 }
@@ -53,7 +53,7 @@ impl Payload {
         Ok(Self { raw, redactor })
     }
 
-    /// For rows of the record, which have no bodies unless `--raw` is given. If the configuration cannot be read, they
+    /// For audit log rows, which have no bodies unless `--raw` is given. If the configuration cannot be read, they
     /// are still shown, redacted by the built-in keys.
     pub fn for_record(settings: &Settings, raw: bool) -> Self {
         Self { raw, redactor: settings.redactor() }
@@ -80,7 +80,9 @@ impl Payload {
                 Cell::Json(value)
             }
             // The JSON is nested too deeply for the parser. Keys cannot be told from values, so nothing is shown.
-            Err(_) => Cell::text("[redacted: nested too deep to tell what is sensitive; `--raw` shows it]"),
+            Err(_) => Cell::text(
+                "[redacted: nested too deeply to check for sensitive values; use `--raw` to show it]",
+            ),
         }
     }
 }

@@ -25,25 +25,25 @@ use crate::flags::reason::ChangeFlags;
 #[command(mut_arg("failure_reasons", |arg| arg.long("failed-with")))]
 pub struct Promote {
     // Must come before the flattened flags, whose help heading carries over to later fields.
-    /// The failure reason to record [default: that of the message, or max-attempts-exceeded]
+    /// Failure reason to record [default: the message's own reason, or max-attempts-exceeded]
     #[arg(long, value_name = "REASON", value_parser = NamedValue::<FailureReason>::new(FailureReason::names()), hide_possible_values = true)]
     failure_reason: Option<FailureReason>,
-    /// The build of the service to record, its generation [default: that of the newest dead letter]
+    /// Service build (generation) to record [default: the generation of the newest dead letter]
     #[arg(long, value_name = "TEXT")]
     generation: Option<String>,
-    /// How many attempts the service makes
+    /// The service's maximum number of attempts
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
     max_attempts: i32,
-    /// Give the messages up; they are never retried. Otherwise they are held until somebody decides
+    /// Give up on the messages so they are never retried, instead of holding them for a decision
     #[arg(long, conflicts_with = "let_service_recover")]
     give_up: bool,
-    /// Let the service put the messages back by itself; they lose their place in the stream, before October 2026 columns too
+    /// Let the service requeue the messages automatically; they lose their stream position, and builds before October 2026 also drop columns
     #[arg(long)]
     let_service_recover: bool,
-    /// Also every message behind them in their streams, the last first, so that none of them runs meanwhile
+    /// Also move all later messages in their streams, last first, so that none runs in the meantime
     #[arg(long)]
     with_followers: bool,
-    /// Then print all that is known of the messages, for a ticket to their developers
+    /// Print a bug report for the messages afterwards
     #[arg(long, conflicts_with_all = ["plan_only", "dry_run"])]
     report: bool,
     #[command(flatten)]
@@ -59,10 +59,12 @@ impl Promote {
         self.guards.only(self.selection.table());
         let generation = self.generation.as_deref().map(str::trim);
         if generation.is_some_and(|text| text.is_empty() || contains_control(text)) {
-            return Err(Error::usage("the generation is empty or has control characters").hint(format!(
-                "give it as the service writes it; {} lists those in use",
-                command!("dlq histogram --by generation")
-            )));
+            return Err(Error::usage("the generation is empty or contains control characters").hint(
+                format!(
+                    "use the value that the service records; {} lists the generations in use",
+                    command!("dlq histogram --by generation")
+                ),
+            ));
         }
         let fate = match (self.give_up, self.let_service_recover) {
             (true, _) => Fate::GiveUp,
@@ -71,7 +73,7 @@ impl Promote {
         };
         if self.failure_reason.is_some() && self.selection.ids.is_empty() {
             context.console.warn(
-                "`--failure-reason` is the reason that the new dead letters get; `--failed-with` selects rows by theirs",
+                "`--failure-reason` sets the reason on the new dead letters; to filter rows by reason, use `--failed-with`",
             );
         }
         let author = Author::of(context, Action::Promote, &self.change)?;
@@ -80,8 +82,8 @@ impl Promote {
             PromoteOptions { failure_reason, generation: generation.map(str::to_owned), max_attempts, fate };
         let verb = Promoting::new(author, options, self.guards);
         if self.report && !context.console.layout().is_for_people() {
-            return Err(Error::usage("`--report` prints a text for people")
-                .hint(format!("for programs there is {}", command!("message show ID --payload -o json"))));
+            return Err(Error::usage("`--report` has no machine-readable output")
+                .hint(format!("in scripts, use {}", command!("message show ID --payload -o json"))));
         }
         let conclusion = match self.with_followers {
             true => self.selection.run_with_followers(context, &verb, &self.change).await?,
@@ -91,7 +93,7 @@ impl Promote {
             let report = Report::of(operation, &self.change).run(context).await;
             report.map_err(|error| {
                 let message =
-                    format!("the messages are moved, but the report of them could not be made: {error}");
+                    format!("the messages were moved, but the report could not be created: {error}");
                 error.with_message(message)
             })?;
         }

@@ -2,7 +2,7 @@
 
 use crate::view::Outline;
 
-/// Every kind of report that the program prints.
+/// Every kind of report that whizbang prints.
 pub fn kinds() -> Vec<Outline> {
     vec![
         super::audit::export::KIND.outline(),

@@ -1,4 +1,4 @@
-//! `whizbang replay`: puts dead letters back into their work tables.
+//! `whizbang replay`: requeues dead letters in their work tables.
 
 use clap::Args;
 
@@ -18,10 +18,10 @@ use crate::flags::reason::ChangeFlags;
 pub struct Replay {
     #[command(flatten)]
     selection: Selection<DeadLetterFlags>,
-    /// Hold the dead letters of a plan until their turn, so that the service does not put them back by itself before
+    /// Hold a plan's dead letters until they are replayed, so the service doesn't requeue them first
     #[arg(long, help_heading = "Replay")]
     reserve: bool,
-    /// Then look on until each message has run or failed again, and say what became of them
+    /// Wait until each message succeeds or fails again, then report the results
     #[arg(long, help_heading = "Replay", conflicts_with_all = ["plan_only", "dry_run"])]
     follow: bool,
     #[command(flatten)]
@@ -42,8 +42,8 @@ impl Replay {
         };
         let replay = Replaying::new(options, &context.settings)?;
         if self.follow && !context.console.layout().is_for_people() {
-            return Err(Error::usage("`--follow` is for people").hint(format!(
-                "for programs there is {}, with the `operation_id` of the report",
+            return Err(Error::usage("`--follow` has no machine-readable output").hint(format!(
+                "in scripts, use {} with the `operation_id` from the output",
                 command!("operation watch OPERATION_ID")
             )));
         }

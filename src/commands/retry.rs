@@ -18,7 +18,7 @@ use crate::flags::reason::ChangeFlags;
 #[derive(Args, Clone, Debug)]
 pub struct Retry {
     // Must come before the flattened flags, whose help heading carries over to later fields.
-    /// When it may run again, rather than now: +2h, or a time as 2026-01-31T08:00:00Z
+    /// Retry at this time, such as +2h or 2026-01-31T08:00:00Z [default: now]
     #[arg(long, value_name = "TIME")]
     at: Option<String>,
     #[command(flatten)]

@@ -8,7 +8,7 @@ use crate::store::postgres::named_lock::{Attempt, NamedLock};
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct AloneFlags {
-    /// Exit with 0 rather than 6 where another run goes on
+    /// Exit with 0 instead of 6 if another run is in progress
     #[arg(long)]
     pub skip_if_running: bool,
 }
@@ -21,11 +21,11 @@ impl AloneFlags {
         match context.store.try_lock(names).await? {
             Attempt::Held(lock) => Ok(Some(lock)),
             Attempt::Taken(name) if self.skip_if_running => {
-                context.console.note(&format!("another run goes on ({name}): nothing to do"));
+                context.console.note(&format!("skipped because another run is in progress ({name})"));
                 Ok(None)
             }
-            Attempt::Taken(name) => Err(Error::conflict(format!("another run goes on: {name}"))
-                .hint("wait until it has ended, or give `--skip-if-running` to leave it at that")),
+            Attempt::Taken(name) => Err(Error::conflict(format!("another run is in progress: {name}"))
+                .hint("wait for it to finish, or pass `--skip-if-running` to skip this run")),
         }
     }
 }

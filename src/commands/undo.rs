@@ -1,4 +1,4 @@
-//! `whizbang undo` and `whizbang operation undo`: take back what an operation did.
+//! `whizbang undo` and `whizbang operation undo`: reverse an operation.
 
 use clap::Args;
 use serde_json::json;
@@ -24,13 +24,13 @@ use crate::store::record::undo::{LastChange, last_change};
 // Shared with `operation undo`, where the id is required.
 #[derive(Args, Clone, Debug)]
 pub struct Undo {
-    /// The operation to take back [default: your last change that is not taken back yet]
+    /// Operation to undo [default: your latest change that hasn't been undone]
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Option<Uuid>,
-    /// Start counting attempts from zero
+    /// Reset the attempt count to zero
     #[arg(long, help_heading = "Guards")]
     reset_attempts: bool,
-    /// How many attempts the service makes; it warns of messages that have none left
+    /// The service's maximum number of attempts; used to warn about messages that have none left
     #[arg(long, help_heading = "Guards", value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
     max_attempts: i32,
     #[command(flatten)]
@@ -46,13 +46,13 @@ pub struct Undo {
 // Accepted so that old scripts keep working. An undo restores each row as it was, which no longer needs an override.
 #[derive(Args, Clone, Copy, Debug)]
 struct ObsoleteFlags {
-    /// Keep the count, as it is kept anyway
+    /// No effect; the attempt count is kept by default
     #[arg(long, hide = true, conflicts_with = "reset_attempts")]
     keep_attempts: bool,
-    /// Changes nothing
+    /// No effect
     #[arg(long, hide = true)]
     accept_deletion: bool,
-    /// Changes nothing
+    /// No effect
     #[arg(long, hide = true)]
     break_at_most_once: bool,
 }
@@ -66,10 +66,9 @@ impl Undo {
         let found = find(context, id).await?;
         let earlier = |error: Error| match self.id {
             Some(_) => error,
-            None => error.hint(format!(
-                "an earlier change is taken back by its id: {} has them",
-                command!("audit list")
-            )),
+            None => {
+                error.hint(format!("to undo an earlier change, pass its id from {}", command!("audit list")))
+            }
         };
         let (method, action) = check(id, &found).map_err(earlier)?;
         let what = format!(
@@ -81,17 +80,17 @@ impl Undo {
             reason = found.reason,
         );
         if is_older && self.change.yes {
-            let error = Error::new(
-                ExitStatus::Declined,
-                "your last change is taken back already; nothing was changed",
+            let error =
+                Error::new(ExitStatus::Declined, "your last change was already undone; nothing was changed");
+            return Err(
+                error.hint(format!("run {} to undo the previous change: {what}", command!("undo {id}")))
             );
-            return Err(error.hint(format!("{} takes back the one before it: {what}", command!("undo {id}"))));
         }
         match is_older {
-            true => context.console.warn(&format!(
-                "your last change is taken back already; this takes back an older one: {what}"
-            )),
-            false => context.console.note(&format!("takes back: {what}")),
+            true => context
+                .console
+                .warn(&format!("your last change was already undone, so this undoes an older one: {what}")),
+            false => context.console.note(&format!("undoing: {what}")),
         }
         context.store.aim_at(&found.service)?;
         let (reset_attempts, max_attempts) = (self.reset_attempts, self.max_attempts);
@@ -121,17 +120,15 @@ async fn find_last(context: &mut Context<'_>) -> Result<LastChange> {
     // Operation ids sort by time. If the unfinished operation is itself the last change, `check` reports that instead.
     if let Some(later) = unfinished.filter(|id| last.is_none_or(|last| last.id < *id)) {
         context.console.warn(&format!(
-            "a later operation of yours is not done yet: {} goes on with it",
+            "you have a more recent unfinished operation; resume it with {}",
             command!("operation resume {later}")
         ));
     }
     last.ok_or_else(|| {
-        Error::not_found(format!("{actor} has changed nothing here, or has taken back all of it")).hint(
-            format!(
-                "{} shows who changed what, and {} takes back one of these",
-                command!("audit list"),
-                command!("undo OPERATION_ID")
-            ),
-        )
+        Error::not_found(format!("{actor} has no changes to undo here")).hint(format!(
+            "find an operation with {}, then run {}",
+            command!("audit list"),
+            command!("undo OPERATION_ID")
+        ))
     })
 }

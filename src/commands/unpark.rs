@@ -1,4 +1,4 @@
-//! `whizbang unpark`: puts parked rows back to the schedule that they had before.
+//! `whizbang unpark`: restores the previous schedule of parked rows.
 
 use clap::Args;
 

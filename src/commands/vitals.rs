@@ -82,11 +82,11 @@ impl Vitals {
             (_, 0) if self.standby().is_some() => return,
             (Some(standstill), _) => standstill.to_owned(),
             _ if self.lanes().iter().any(is_behind) => {
-                "another message of their stream is in the way".to_owned()
+                "they are blocked by another message in their stream".to_owned()
             }
             _ if self.parts.contains(&Part::Outbox) => return,
-            (None, 1) => "the only instance has not taken them".to_owned(),
-            (None, live) => format!("{live} instances are alive and have not taken them"),
+            (None, 1) => "the only live instance has not claimed them".to_owned(),
+            (None, live) => format!("none of the {live} live instances has claimed them"),
         };
         let needs = self.findings.iter_mut().filter(|finding| finding.name == "oldest");
         needs

@@ -86,7 +86,7 @@ async fn the_screen_leads_to_the_commands_and_runs_none() {
     let stream = blocked(&db).await;
     let before = db.checksum_wh_tables().await;
     let mut terminal = live(&db);
-    terminal.expect("ACT NOW");
+    terminal.expect("NEEDS ATTENTION");
     terminal.expect("1 stream is stuck");
     terminal.expect("max-attempts-exceeded");
     terminal.send("j");
@@ -166,7 +166,7 @@ async fn a_server_that_goes_away_is_reported_on_the_screen() {
     let mut terminal = live(&db);
     terminal.expect("waiting");
     db.cluster().stop();
-    terminal.expect("no newer sample");
+    terminal.expect("refresh failed");
     terminal.send("q");
     let output = terminal.finish();
     assert_eq!(output.status, 0, "{output:?}");

@@ -17,6 +17,7 @@ use crate::domain::journey::{Evidence, Step, is_failing, steps};
 use crate::domain::printed::{command, quote};
 use crate::domain::tools::ids::uuid_v7_millis;
 use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::counted;
 use crate::domain::trace::MessageTrace;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
@@ -88,9 +89,8 @@ impl Show {
                     }
                 }
             }
-            (Some(_), None) => {
-                left_out.push("the message has no time, so no others were searched".to_owned())
-            }
+            (Some(_), None) => left_out
+                .push("the message has no timestamp, so related messages were not searched for".to_owned()),
             (None, _) => {}
         }
 
@@ -109,13 +109,13 @@ impl Show {
         fleet.emit(&KIND, &steps(&services, &ids, message), summary)?;
 
         if fleet.console.layout().is_for_people() {
-            fleet.console.note(&format!("* marks the message that you asked for: {message}"));
+            fleet.console.note(&format!("* marks the requested message: {message}"));
         }
         print_search_notes(fleet, correlation.as_ref(), &left_out);
         let label = match &trouble {
-            Some(trouble) if trouble.only_waits => "see what waits",
-            Some(_) => "see what failed",
-            None => "see the message in full",
+            Some(trouble) if trouble.only_waits => "view the waiting message",
+            Some(_) => "view the failure",
+            None => "view the full message",
         };
         fleet.console.note(&format!("{label}: {next}"));
         Ok(ExitStatus::Ok)
@@ -123,13 +123,13 @@ impl Show {
 
     fn only_id(&self, fleet: &mut Fleet<'_>) -> Result<Uuid> {
         if self.payload.payload || self.payload.raw {
-            return Err(Error::usage("--fleet shows no bodies")
-                .hint("to see the body, give --profile NAME instead of --fleet"));
+            return Err(Error::usage("--fleet can't show message bodies")
+                .hint("to view the body, use --profile NAME instead of --fleet"));
         }
         let named = self.ids.read(fleet.console)?;
         match named.ids[..] {
             [id] if named.malformed.is_empty() => Ok(id),
-            _ => Err(Error::usage("--fleet follows one message at a time").hint("give exactly one id")),
+            _ => Err(Error::usage("--fleet follows one message at a time").hint("pass exactly one id")),
         }
     }
 }
@@ -191,10 +191,15 @@ async fn search(
 /// Says how far a search got, if it stopped early.
 fn shortfall(reach: u64) -> Option<String> {
     match reach {
-        0 => Some("were not searched in full".to_owned()),
+        0 => Some("were not fully searched".to_owned()),
         _ if REACHES.last() == Some(&reach) => None,
-        1..60 => Some(format!("were searched only {reach} seconds before and after the message")),
-        _ => Some(format!("were searched only {} minutes before and after the message", reach / 60)),
+        1..60 => {
+            Some(format!("were searched only within {} of the message", counted(reach, "second", "seconds")))
+        }
+        _ => Some(format!(
+            "were searched only within {} of the message",
+            counted(reach / 60, "minute", "minutes")
+        )),
     }
 }
 
@@ -233,7 +238,7 @@ fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
 fn print_search_notes(fleet: &mut Fleet<'_>, correlation: Option<&Correlation>, left_out: &[String]) {
     fleet.console.note(&match correlation {
         Some(correlation) => format!(
-            "followed the {} {} among ids made at most a day before or after the message",
+            "followed {} {} across ids created within a day of the message",
             correlation.name(),
             correlation.id
         ),
@@ -255,7 +260,7 @@ fn unknown(fleet: &mut Fleet<'_>, id: Uuid) -> Result<ExitStatus> {
     let sentence = match others.iter().find_map(|answer| answer.value.get(&id)) {
         Some(other) => other.clone(),
         None if fleet.is_complete() => other_ids::nothing_known(id),
-        None => format!("none of the databases that answered knows {id}"),
+        None => format!("{id} was not found in any database that responded"),
     };
     fleet.console.warn(&sentence);
     Ok(status_of_shown(fleet.status_of_list(0), false, true))
@@ -280,16 +285,16 @@ fn summary(
 pub static KIND: Kind<Step> = Kind {
     name: "message-journey",
     version: 1,
-    doc: "One step of a message, or of one with the same correlation, in one service of a fleet",
+    doc: "One step taken by a message, or a correlated message, in one service of a fleet",
     columns: &[
-        Column::new("asked", "marks the message that was asked for")
+        Column::new("asked", "marks the requested message")
             .drawn()
             .whole()
             .shows(|step| if step.is_asked { "*".into() } else { "".into() }),
-        Column::new("time", "when, by the clock of that service; null where no row records it")
+        Column::new("time", "when it happened, by that service's clock; null if not recorded")
             .shows(|step| step.time.into()),
         Column::new("profile", "the profile of the database").shows(|step| step.profile.as_str().into()),
-        Column::new("service", "schema of the service, or of the dead letters that services share")
+        Column::new("service", "the service's schema, or the schema of the shared dead letters")
             .spare()
             .shows(|step| step.service.as_str().into()),
         Column::new(
@@ -303,19 +308,22 @@ pub static KIND: Kind<Step> = Kind {
         Column::new("message_id", "the message; for a projection, its event")
             .spare_last()
             .shows(|step| step.message_id.into()),
-        Column::new("dead_letter_id", "the dead letter, where it died or was recovered")
-            .wide()
-            .shows(|step| step.dead_letter_id.into()),
-        Column::new("detail", "more, in words").below().shows(|step| step.detail.clone().into()),
+        Column::new(
+            "dead_letter_id",
+            "the dead letter, if the message was dead-lettered or recovered at this step",
+        )
+        .wide()
+        .shows(|step| step.dead_letter_id.into()),
+        Column::new("detail", "additional details").below().shows(|step| step.detail.clone().into()),
     ],
     id: "message_id",
     shape: Shape::List,
     summary: &[
-        ("message_id", "the message that was followed; null if no service knows the id"),
+        ("message_id", "the message that was followed; null if no service has the id"),
         ("correlation", "its correlation id or trace id; null if none was found"),
         ("followed_by", "correlation id, trace id or message id"),
-        ("left_out", "searches that stopped early and rows that could not be read, as sentences"),
-        ("command", "the command that shows the place of trouble, or else the message, in full"),
+        ("left_out", "descriptions of incomplete searches and unreadable rows"),
+        ("command", "the command that shows the problem in detail, or the message if there is no problem"),
         crate::fleet::SUMMARY,
     ],
 };

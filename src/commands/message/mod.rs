@@ -12,7 +12,7 @@ use crate::error::{ExitStatus, Result};
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// Print all that developers need to know of a message, to paste into a ticket
+    /// Print a bug report for a message, ready to paste into a ticket
     Report(report::Report),
     /// Show where a message is and what happened to it
     Show(show::Show),

@@ -14,6 +14,7 @@ use crate::domain::incarnation::Incarnation;
 use crate::domain::printed::command;
 use crate::domain::redact::{Redactor, redact_formats};
 use crate::domain::signature::signature;
+use crate::domain::tools::text::counted;
 use crate::domain::work_row::WorkRow;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::{IdArgs, status_of_shown};
@@ -24,7 +25,7 @@ use crate::view::Cell;
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {
-    /// Messages, dead letters, events or operations; `-` reads them from standard input, one a line
+    /// Message, dead letter, event or operation ids; `-` reads them from standard input, one per line
     #[command(flatten)]
     ids: IdArgs,
     #[command(flatten)]
@@ -41,8 +42,8 @@ impl Report {
     /// Prints a report for each message in Markdown, which trackers and chats understand.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if !context.console.layout().is_for_people() {
-            return Err(Error::usage("`message report` prints a text for people")
-                .hint(format!("for programs there is {}", command!("message show ID --payload -o json"))));
+            return Err(Error::usage("`message report` has no machine-readable output")
+                .hint(format!("in scripts, use {}", command!("message show ID --payload -o json"))));
         }
         let named = self.ids.read(context.console)?;
         let payload = Payload::new(context, false)?;
@@ -97,20 +98,24 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
     fact("service", Some(service));
     fact("stream", trace.stream_id().map(|id| id.to_string()));
     fact("event", trace.event_id().filter(|id| *id != trace.message_id).map(|id| id.to_string()));
-    fact("now", Some(trace.places().join("; ")));
+    fact("location", Some(trace.places().join("; ")));
     let newest = trace.dead.first();
     if let Some(Incarnation { letter, .. }) = newest {
         fact("dead letter", Some(letter.dead_letter_id.to_string()));
         fact(
-            "moved there",
-            Some(format!("{} after {} attempts", letter.dead_lettered_at.rfc3339(), letter.attempts)),
+            "dead-lettered",
+            Some(format!(
+                "{} after {}",
+                letter.dead_lettered_at.rfc3339(),
+                counted(letter.attempts, "attempt", "attempts")
+            )),
         );
-        fact("build of the service", Some(letter.generation.clone()));
+        fact("service build", Some(letter.generation.clone()));
         fact("reason", Some(letter.failure_reason.to_string()));
     }
     let dead = newest.and_then(|row| whole_error.or_else(|| row.letter.error_text.clone()));
     fact(
-        "signature of the error",
+        "error signature",
         dead.as_deref().and_then(signature).map(|signature| signature.to_string()),
     );
     let redacted = |error: Option<&str>| error.map(|error| redactor.redact_text(error));
@@ -118,15 +123,13 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
     for row in &trace.work {
         block(
             &mut text,
-            &format!("Error of the {}", place(row)),
+            &format!("Error ({})", place(row)),
             "",
             redacted(row.error.as_deref()).as_deref(),
         );
     }
     let stored = body.map(|body| body.stored).unwrap_or_default();
-    for (title, document) in
-        [("Content", stored.body), ("Metadata", stored.metadata), ("Scope", stored.scope)]
-    {
+    for (title, document) in [("Body", stored.body), ("Metadata", stored.metadata), ("Scope", stored.scope)] {
         match payload.cell(document) {
             Cell::Json(value) => {
                 let pretty = serde_json::to_string_pretty(&value).unwrap_or_default();
@@ -148,7 +151,11 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
 /// `projection OrderSummary, 23 attempts`.
 fn place(row: &WorkRow) -> String {
     let name = row.perspective_name.as_ref().map(|name| format!("projection {name}"));
-    format!("{}, {} attempts", name.unwrap_or_else(|| row.table.name().to_owned()), row.attempts)
+    format!(
+        "{}, {}",
+        name.unwrap_or_else(|| row.table.name().to_owned()),
+        counted(row.attempts, "attempt", "attempts")
+    )
 }
 
 /// Appends a code block with a title, unless the content is blank.

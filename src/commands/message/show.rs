@@ -26,7 +26,7 @@ const OF_OPERATION: usize = 50;
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
-    /// Messages, dead letters, events or operations; `-` reads them from standard input, one a line
+    /// Message, dead letter, event or operation ids; `-` reads them from standard input, one per line
     #[command(flatten)]
     pub(super) ids: IdArgs,
     #[command(flatten)]
@@ -52,7 +52,7 @@ impl Show {
         let (mut rows, mut warnings, mut next) = (Vec::new(), Vec::new(), None);
         let mut seen = ViewedMessages::default();
         let mut unknown: Vec<String> =
-            named.malformed.iter().map(|word| format!("'{word}' is not an id")).collect();
+            named.malformed.iter().map(|word| format!("'{word}' is not a valid id")).collect();
         for id in named.ids {
             let (mut found, attempts) = find(context, id, payload.is_some()).await?;
             if found.is_empty() {
@@ -92,7 +92,7 @@ impl Show {
 }
 
 impl TracedMessage {
-    /// Adds the message to the record of who saw what, if its body was fetched.
+    /// Adds the message to the audit log entry for this view, if its body was fetched.
     pub(super) fn mark_seen(&self, seen: &mut ViewedMessages) {
         if self.body.is_some() {
             let letters = self.trace.dead.iter().map(|row| row.letter.dead_letter_id);
@@ -162,7 +162,7 @@ async fn held_up(tx: &mut ReadTx<'_>, trace: &MessageTrace, service: &str) -> Re
     Ok(notes)
 }
 
-/// The messages behind an id that names one of our operations, or a deleted dead letter that our record knows.
+/// The messages behind an id that names one of our operations, or a deleted dead letter that is in the audit log.
 pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uuid>> {
     let found = context
         .store
@@ -177,7 +177,7 @@ pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uui
     if messages.len() > OF_OPERATION {
         messages.truncate(OF_OPERATION);
         context.console.warn(&format!(
-            "only {OF_OPERATION} messages of the operation are shown; to report all that it changed: {} | {}",
+            "showing only {OF_OPERATION} of the operation's messages; for a report on all that it changed, run {} | {}",
             command!("audit show {id} --message-ids").line(),
             command!("message report -").line()
         ));
@@ -209,57 +209,57 @@ const WORK_ROWS: &[Field<WorkRow>] = &[
         .shows(|row| row.message_id.into()),
     Column::new("perspective_name", "the projection").shows(|row| row.perspective_name.clone().into()),
     Column::new("status", "status bits").shows(|row| row.status.names().into()),
-    Column::new("attempts", "claims so far").right().shows(|row| row.attempts.into()),
-    Column::new("failures", "reported failures of a projection, where they are counted")
+    Column::new("attempts", "number of times it has been claimed").right().shows(|row| row.attempts.into()),
+    Column::new("failures", "reported failures of a projection, if the service counts them")
         .right()
         .shows(|row| row.failures.into()),
-    Column::new("failure_reason", "the last reason")
+    Column::new("failure_reason", "the latest failure reason")
         .shows(|row| row.failure_reason.map(|reason| reason.to_string()).into()),
-    Column::new("scheduled_for", "not before; infinity is parked")
+    Column::new("scheduled_for", "earliest time it can run; infinity means parked")
         .ahead()
         .shows(|row| row.scheduled_for.into()),
-    Column::new("instance_id", "who holds it").wide().shows(|row| row.instance_id.into()),
-    Column::new("lease_expiry", "until when").ahead().shows(|row| row.lease_expiry.into()),
+    Column::new("instance_id", "the instance that holds the lease")
+        .wide()
+        .shows(|row| row.instance_id.into()),
+    Column::new("lease_expiry", "when the lease expires").ahead().shows(|row| row.lease_expiry.into()),
     Column::new("partition_number", "its partition").wide().right().shows(|row| row.partition_number.into()),
-    Column::new("coalesce_group", "the group that it waits for")
+    Column::new("coalesce_group", "the coalesce group it is waiting for")
         .wide()
         .shows(|row| row.coalesce_group.clone().into()),
-    Column::new("at_most_once", "schedule of which it is an occurrence that must run at most once")
+    Column::new("at_most_once", "the at-most-once schedule it belongs to")
         .wide()
         .shows(|row| row.at_most_once.clone().into()),
-    Column::new("error", "the last error, its first 4,000 characters").shows(|row| row.error.clone().into()),
+    Column::new("error", "the latest error, truncated to 4,000 characters")
+        .shows(|row| row.error.clone().into()),
 ];
 
 const TIMELINE: &[Field<Entry>] = &[
-    Column::new("time", "when; infinity for what waits for ever").shows(|entry| entry.time.into()),
-    Column::new("what", "what happened, or is to happen").shows(|entry| entry.what.into()),
-    Column::new("id", "the dead letter, operation, instance, event or row that it is about")
+    Column::new("time", "the time; infinity if it waits indefinitely").shows(|entry| entry.time.into()),
+    Column::new("what", "what happened or is scheduled to happen").shows(|entry| entry.what.into()),
+    Column::new("id", "the related dead letter, operation, instance, event or row")
         .shows(|entry| entry.id.into()),
-    Column::new("detail", "more, in words").whole().shows(|entry| entry.detail.clone().into()),
+    Column::new("detail", "additional details").whole().shows(|entry| entry.detail.clone().into()),
 ];
 
 pub static KIND: Kind<InService<MessageDetails>> = Kind {
     name: "message",
     version: 1,
-    doc: "One message, wherever one service has it",
+    doc: "One message and its status in one service",
     columns: &[
         InService::SERVICE,
         Column::new("message_id", "the message (event_work_id of a perspective event)")
             .shows(|message| message.trace.message_id.into()),
         Column::new("message_type", "message type").shows(|message| message.trace.message_type().into()),
         Column::new("stream_id", "its stream").shows(|message| message.trace.stream_id().into()),
-        Column::new("event_id", "the event that a perspective event is about").shows(|message| {
+        Column::new("event_id", "the event that a perspective event refers to").shows(|message| {
             message.trace.event_id().filter(|event| *event != message.trace.message_id).into()
         }),
-        Column::new("now", "where it is, in words").shows(|message| message.trace.places().join("; ").into()),
-        Column::new("next", "what happens to it next, in words")
+        Column::new("now", "description of where it is now")
+            .shows(|message| message.trace.places().join("; ").into()),
+        Column::new("next", "description of what happens to it next")
             .shows(|message| message.trace.next(message.now, &message.service).join("; ").into()),
-        Column::nested(
-            "work_rows",
-            "its work rows, and those of projections where it is an event",
-            &WORK_ROWS,
-        )
-        .shows(|message| Rows::of(WORK_ROWS, &message.trace.work).into()),
+        Column::nested("work_rows", "its work rows, including projection rows if it is an event", &WORK_ROWS)
+            .shows(|message| Rows::of(WORK_ROWS, &message.trace.work).into()),
         Column::nested("timeline", "what happened and what is planned, oldest first", &TIMELINE)
             .shows(|message| Rows::of(TIMELINE, message.trace.timeline()).into()),
         Column::new("body_from", "where the body was found; only with --payload or --raw")

@@ -16,9 +16,9 @@ use crate::view::Format;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// Show which migrations of schema whizbang_operator are applied
+    /// Show which migrations have been applied to the whizbang_operator schema
     Status(status::Status),
-    /// Print the SQL of the pending migrations, for a DBA to run
+    /// Print the SQL for pending migrations, for a DBA to run
     Plan(plan::Plan),
     /// Apply the pending migrations
     Run(run::Run),
@@ -41,7 +41,9 @@ impl Command {
 fn prints_sql(context: &Context<'_>, command: &str) -> Result<()> {
     match context.globals.output.format {
         Format::Table => Ok(()),
-        _ => Err(Error::usage(format!("`migrate {command}` prints SQL, which is no report"))
-            .hint(format!("leave out `--output`; {} has every format", command!("migrate status")))),
+        _ => Err(Error::usage(format!("`migrate {command}` only prints SQL")).hint(format!(
+            "remove `--output`, or use {}, which supports every format",
+            command!("migrate status")
+        ))),
     }
 }

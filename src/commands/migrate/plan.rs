@@ -8,7 +8,7 @@ use crate::store::record::migrate;
 
 #[derive(Args, Clone, Debug)]
 pub struct Plan {
-    /// Also a Whizbang schema for a database without a service; one that an earlier version made keeps its data
+    /// Include a Whizbang schema for a database without a service; one created by an earlier version keeps its data
     #[arg(long)]
     stand_alone: bool,
 }

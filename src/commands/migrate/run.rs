@@ -15,8 +15,8 @@ use crate::store::record::migrate::{self, StandAlone, Status};
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
 pub struct Run {
-    /// Also make a Whizbang schema (--schema, default public) in a database without a service; one that an earlier
-    /// version made is brought up to date and keeps its data
+    /// Also create a Whizbang schema (--schema, default public) in a database without a service; one created by an
+    /// earlier version is upgraded and keeps its data
     #[arg(long)]
     stand_alone: bool,
     #[command(flatten)]
@@ -36,7 +36,7 @@ impl Run {
             // Deploy scripts run the same command again and again.
             let unused = self.change.expect.filter(|&expected| expected > 0).map(|_| "--expect");
             warn_of_unused(context.console, unused, "when no migration is pending");
-            context.console.note("Schema whizbang_operator is up to date.");
+            context.console.note("The whizbang_operator schema is up to date.");
             Ok(())
         } else {
             check_preconditions(context, planned.len() as u64, self.change.expect).await

@@ -21,11 +21,11 @@ impl Status {
         summary.insert("up_to_date".to_owned(), json!(up_to_date));
         let ended = context.emit(&KIND, &status.migrations, &summary)?;
         context.console.note(&if up_to_date {
-            "Schema whizbang_operator is up to date.".to_owned()
+            "The whizbang_operator schema is up to date.".to_owned()
         } else if status.pending().next().is_some() {
             run_migrations()
         } else {
-            "Another version of this program made schema whizbang_operator.".to_owned()
+            "The whizbang_operator schema was created by a different version of whizbang.".to_owned()
         });
         Ok(ended)
     }
@@ -34,14 +34,14 @@ impl Status {
 pub static KIND: Kind<Migration> = Kind {
     name: "migration",
     version: 1,
-    doc: "One migration of schema whizbang_operator",
+    doc: "One migration of the whizbang_operator schema",
     columns: &[
         Column::new("version", "its number").right().shows(|migration| migration.version.into()),
-        Column::new("description", "what it is about")
+        Column::new("description", "what it does")
             .shows(|migration| migration.description.clone().into()),
         Column::new(
             "state",
-            "applied, pending, changed (applied in another text) or unknown (of a newer program)",
+            "applied, pending, changed (applied with different SQL) or unknown (from a newer version of whizbang)",
         )
         .shows(|migration| migration.state.name().into()),
         Column::new("applied_at", "when it was applied").shows(|migration| migration.applied_at.into()),
@@ -50,6 +50,6 @@ pub static KIND: Kind<Migration> = Kind {
     shape: Shape::List,
     summary: &[
         ("pending", "migrations not yet applied"),
-        ("up_to_date", "whether all are applied as they are"),
+        ("up_to_date", "whether all migrations are applied and unchanged"),
     ],
 };

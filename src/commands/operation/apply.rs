@@ -21,10 +21,10 @@ use crate::store::Request;
 
 #[derive(Args, Clone, Debug)]
 pub struct Apply {
-    /// The operation
+    /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
-    /// Items of one transaction [default: 500; a replay takes 2000 where the outbox has no index by stream]
+    /// Items per transaction [default: 500, or 2000 for a replay if the outbox has no stream index]
     #[arg(long, help_heading = "Many items", value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     chunk: Option<u32>,
     #[command(flatten)]
@@ -67,7 +67,7 @@ impl Apply {
         pace: Pace,
     ) -> Result<Conclusion> {
         if matches!(request.action, Action::Compensate | Action::Complete) {
-            warn_of_unused(context.console, self.pace.between_chunks(), "on the repair of a saga");
+            warn_of_unused(context.console, self.pace.between_chunks(), "on a saga repair");
             return saga::by_hand::apply(context, request).await;
         }
         let verb = verbs::from_plan(context, request, &self.change).await?;

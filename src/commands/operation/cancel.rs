@@ -18,7 +18,7 @@ const TRIES: u32 = 30;
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
 pub struct Cancel {
-    /// The operation
+    /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
     #[command(flatten)]

@@ -1,4 +1,4 @@
-//! `whizbang operation approve` and `reject`: a second person's decision on an operation.
+//! `whizbang operation approve` and `reject`: an approver's decision on an operation.
 
 use clap::Args;
 use serde_json::{Map, Value, json};
@@ -10,6 +10,7 @@ use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::command;
 use crate::domain::tools::ids::parse_uuid;
+use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::flags::recorded;
@@ -20,7 +21,7 @@ use crate::store::record::approvals::Decision;
 #[derive(Args, Clone, Debug)]
 #[command(mut_arg("break_glass", |arg| arg.hide(true)))]
 pub struct Decide {
-    /// The operation
+    /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
     #[command(flatten)]
@@ -38,20 +39,23 @@ impl Decide {
         // An approved plan can still be rejected, which withdraws the approval.
         let open = operation.awaits || decision == Decision::Rejected && operation.decision.is_some();
         let Some(digest) = operation.plan_digest.as_deref().filter(|_| open) else {
-            return Err(Error::conflict("the operation waits for no approval")
-                .hint(format!("look at it with {}", command!("operation show {id}"))));
+            return Err(Error::conflict("the operation is not waiting for approval")
+                .hint(format!("check its status with {}", command!("operation show {id}"))));
         };
         let since = operation.started_at.ago(context.now());
         context.console.note(&format!(
-            "{name} of {} items, planned {since} by {} (role {}): {}",
-            operation.matched, operation.actor, operation.database_role, operation.reason
+            "{name} of {}, planned {since} by {} (role {}): {}",
+            counted(operation.matched, "item", "items"),
+            operation.actor,
+            operation.database_role,
+            operation.reason
         ));
-        context.console.note(&format!("selected: {}", operation.selection));
+        context.console.note(&format!("selection: {}", operation.selection));
         let options = options(&operation.parameters);
         if !options.is_empty() {
             context.console.note(&format!("options: {}", Value::Object(options)));
         }
-        context.console.note(&format!("its items: {}", command!("audit show {id}")));
+        context.console.note(&format!("items: {}", command!("audit show {id}")));
         repeat_warnings(context, &recorded::options(&operation.parameters)?);
         step.prompt(if decision == Decision::Approved { Prompt::Always } else { Prompt::Never })
             .run(context, async |context, request| decide(context, request, digest, decision).await)
@@ -71,11 +75,17 @@ async fn decide(
     report::report_recorded(context, id, request.action.name(), now.tally()).await?;
     context.console.note(&match decision {
         Decision::Approved => {
-            format!("approved: it can be done once, within a day, with {}", command!("operation apply {id}"))
+            format!(
+                "approved; it can be applied once within 24 hours with {}",
+                command!("operation apply {id}")
+            )
         }
         Decision::Rejected => match now.tally().done {
-            0 => "rejected: the operation has ended, and nothing was changed".to_owned(),
-            done => format!("rejected: the operation has ended; {done} items were changed before"),
+            0 => "rejected; the operation has ended and nothing was changed".to_owned(),
+            done => format!(
+                "rejected; the operation has ended, but {} already changed",
+                counted(done, "item was", "items were")
+            ),
         },
     });
     Ok(ExitStatus::Ok.into())

@@ -10,7 +10,7 @@ use crate::error::{ExitStatus, Result};
 
 #[derive(Args, Clone, Debug)]
 pub struct List {
-    /// Also operations that have ended
+    /// Include operations that have ended
     #[arg(long)]
     ended: bool,
     #[command(flatten)]

@@ -18,23 +18,23 @@ use crate::store::record::approvals::Decision;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// List operations that are planned, running or wait for an approval; --ended: all
+    /// List planned, running and unapproved operations; add --ended for all
     List(list::List),
-    /// Show how far an operation is, and what happened to its items
+    /// Show an operation's progress and results
     Show(show::Show),
-    /// Do a planned operation
+    /// Run a planned operation
     Apply(apply::Apply),
-    /// Continue an operation that was interrupted
+    /// Resume an interrupted operation
     Resume(apply::Apply),
-    /// Approve an operation that another person planned, so that it may be done
+    /// Approve an operation planned by someone else
     Approve(decide::Decide),
-    /// Reject an operation, or withdraw its approval; this ends it
+    /// Reject an operation or withdraw its approval, which ends it
     Reject(decide::Decide),
-    /// End an operation; what is not done yet stays as it is
+    /// Cancel an operation, leaving its remaining items unchanged
     Cancel(cancel::Cancel),
-    /// Follow an operation until its messages are processed, or failed again
+    /// Follow an operation until its messages are processed or fail again
     Watch(watch::Watch),
-    /// Take back what an operation did
+    /// Undo an operation
     #[command(mut_arg("id", |id| id.required(true)))]
     Undo(Undo),
 }

@@ -9,6 +9,7 @@ use crate::context::Context;
 use crate::domain::outcome::Fate;
 use crate::domain::printed::command;
 use crate::domain::signature::{ErrorSignature, signature};
+use crate::domain::tools::text::counted;
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::error::Result;
 use crate::store::record::bulk::Operation;
@@ -36,7 +37,7 @@ pub fn sentence(all: &[ItemFate]) -> String {
     let counts = [
         (count(|fate| fate == Fate::Waiting), "still waiting"),
         (count(Fate::refailed), "failed again"),
-        (count(|fate| fate == Fate::MaybeDeleted), "perhaps deleted unhandled"),
+        (count(|fate| fate == Fate::MaybeDeleted), "possibly deleted without being handled"),
     ];
     let counts =
         counts.iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!(", {count} {what}"));
@@ -53,11 +54,11 @@ pub fn print_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemF
             None => command!("message show {}", one.message_id),
         };
         console.warn(&format!("{} failed again: {error}", one.message_id));
-        console.note(&format!("  see it: {}", look.line()));
+        console.note(&format!("  details: {}", look.line()));
     }
     if refailed.len() > FEW {
         let list = command!("operation show {operation} --outcomes --each");
-        console.note(&format!("  all that failed again: {}", list.line()));
+        console.note(&format!("  list all failures: {}", list.line()));
     }
 }
 
@@ -101,14 +102,14 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
     let counts: Vec<String> =
         Fate::ALL.iter().filter_map(|fate| Some(format!("{} {}", fates.get(fate)?, fate.label()))).collect();
     let counts = if counts.is_empty() {
-        "none is left to follow, for none was changed or all were taken back".to_owned()
+        "nothing to follow, because nothing was changed or all changes were undone".to_owned()
     } else {
         counts.join(", ")
     };
-    context.console.note(&format!("of {all} messages that were changed: {counts}"));
+    context.console.note(&format!("{} changed: {counts}", counted(all, "message", "messages")));
     if fates.contains_key(&Fate::MaybeDeleted) {
         context.console.note(
-            "perhaps deleted: nothing tells that they were handled, and the service deletes inbox rows whose type nobody handles, and those that nobody leased within its retention",
+            "some messages may have been deleted without being handled; the service deletes inbox rows that have no handler or aren't leased within its retention period",
         );
     }
     Ok(())
@@ -118,44 +119,44 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
 pub static KIND: Kind<Group> = Kind {
     name: "operation-outcomes",
     version: 1,
-    doc: "Messages of an operation of which the same became since, or one of them",
+    doc: "A group of an operation's messages with the same outcome, or a single message",
     columns: &[
         Column::new("operation_id", "the operation").wide()
             .shows(|group| group.operation.into()),
         Column::new(
             "outcome",
-            "dead-again, refused (the service did not take it back), failing (waits, and failed since), maybe-deleted (gone, and it may have been deleted unhandled), waiting, settled (gone, no new dead letter), or processed",
+            "dead-again, refused (the service did not requeue it), failing (still queued and has failed again), maybe-deleted (gone, possibly deleted without being handled), waiting, settled (gone, with no new dead letter), or processed",
         )
         .shows(|group| WordAt { word: group.first.fate.name(), shown: group.first.fate.label(), at: None }.into()),
         Column::new(
             "evidence",
-            "what tells so: dead-letter, row, event, receptor or cursor; null: nothing but that it is gone",
+            "evidence for the outcome: dead-letter, row, event, receptor or cursor; null if the message is simply gone",
         )
         .wide()
         .shows(|group| group.first.evidence.map(|evidence| evidence.name()).into()),
-        Column::new("count", "how many").right()
+        Column::new("count", "number of messages").right()
             .shows(|group| group.count.into()),
         Column::new("signature", "signature of the new error")
             .shows(|group| group.signature.map(|signature| signature.to_string()).into()),
-        Column::new("error", "the new error of the first of them, the first 4,000 characters")
+        Column::new("error", "the first message's new error, truncated to 4,000 characters")
             .shows(|group| group.first.error.as_deref().filter(|_| group.first.fate.refailed()).into()),
-        Column::new("message_id", "the first of them")
+        Column::new("message_id", "the first message in the group")
             .shows(|group| group.first.message_id.into()),
-        Column::new("dead_letter_id", "the newest dead letter that it got since").spare()
+        Column::new("dead_letter_id", "its newest dead letter since the operation").spare()
             .shows(|group| group.first.dead_letter_id.into()),
-        Column::new("incarnations", "dead letters that one of them got since, at the most").wide().right()
+        Column::new("incarnations", "the most dead letters that any of these messages has had since the operation").wide().right()
             .shows(|group| group.incarnations.into()),
     ],
     id: "message_id",
     shape: Shape::List,
     summary: &[
         ("operation_id", "the operation"),
-        ("dead_again", "messages that died again"),
-        ("refused", "messages that the service was asked to take back, and did not"),
-        ("failing", "messages that wait, and failed since"),
-        ("maybe_deleted", "messages that are gone, and may have been deleted unhandled"),
-        ("waiting", "messages that wait in their work table"),
+        ("dead_again", "messages that were dead-lettered again"),
+        ("refused", "messages that the service was asked to requeue but did not"),
+        ("failing", "messages that are still queued and have failed again"),
+        ("maybe_deleted", "messages that are gone and may have been deleted without being handled"),
+        ("waiting", "messages waiting in their work table"),
         ("settled", "messages that are gone without a new dead letter"),
-        ("processed", "messages that ran, by evidence"),
+        ("processed", "messages confirmed to have run"),
     ],
 };

@@ -1,4 +1,4 @@
-//! `whizbang operation show`: how far an operation is, and what became of its items.
+//! `whizbang operation show`: an operation's progress and results.
 
 use clap::Args;
 use uuid::Uuid;
@@ -12,6 +12,7 @@ use crate::domain::change::Action;
 use crate::domain::printed::command;
 use crate::domain::scope::Scope;
 use crate::domain::tools::ids::parse_uuid;
+use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::{Operation, operation};
@@ -20,13 +21,13 @@ use crate::store::record::retention;
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
-    /// The operation
+    /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
-    /// What became of the messages since: whether they ran, wait, or died again
+    /// Show whether the messages have since run, are still waiting, or failed again
     #[arg(long)]
     outcomes: bool,
-    /// With --outcomes: one line a message rather than a group; `-o ids` does so by itself
+    /// With --outcomes, list each message instead of grouping them (implied by `-o ids`)
     #[arg(long, requires = "outcomes")]
     each: bool,
 }
@@ -43,15 +44,10 @@ impl Show {
         let id = self.id;
         let pruned = context.store.read_bare(async |tx| retention::pruned(tx, id).await).await?;
         if let Some(pruned) = pruned {
-            let known = if self.outcomes {
-                "; of these it is not known which types they were, nor how often they had been tried"
-            } else {
-                ""
-            };
-            let images = pruned.images;
-            context
-                .console
-                .note(&format!("the rows of {images} items before and after were {pruned}{known}"));
+            let known =
+                if self.outcomes { "; their message types and attempt counts are unknown" } else { "" };
+            let items = counted(pruned.images, "item", "items");
+            context.console.note(&format!("the saved rows of {items} were {pruned}{known}"));
         }
         if self.outcomes {
             outcomes::report(context, &found, self.id, self.each).await?;
@@ -74,21 +70,19 @@ async fn print_outcomes(context: &mut Context<'_>, id: Uuid, operation: &Operati
     }
     if done > MAX_OUTCOMES {
         let all = command!("operation show {id} --outcomes");
-        context.console.note(&format!("what became of the messages since: {}", all.line()));
+        context.console.note(&format!("view message outcomes: {}", all.line()));
         return;
     }
     let became = context.store.read_of(&operation.service, async |tx| of_operation(tx, id, None).await).await;
     match became {
-        Ok(became) if became.is_empty() => context.console.note("since then: taken back"),
+        Ok(became) if became.is_empty() => context.console.note("since then: undone"),
         Ok(became) => {
             context.console.note(&format!("since then: {}", outcomes::sentence(&became)));
             let refailed: Vec<_> = became.iter().filter(|one| one.fate.refailed()).collect();
             outcomes::print_refailed(context.console, id, &refailed);
         }
         // The requested report is already printed, so this is only a note.
-        Err(error) => {
-            context.console.note(&format!("what became of the messages since is not known: {error}"))
-        }
+        Err(error) => context.console.note(&format!("could not determine message outcomes: {error}")),
     }
 }
 
@@ -100,14 +94,17 @@ pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) 
     }
     if found.action() == Some(Action::Runbook) && found.state == "running" {
         return Err(Error::conflict(
-            "a runbook goes on by being run again; this one runs still, or was stopped",
+            "this runbook is still running or was stopped, and can only be resumed by running it again",
         )
-        .hint(format!("run {} again: it refuses while the other runs", command!("runbook FILE")))
-        .hint(format!("see what its steps did with {}", command!("operation show {id}"))));
+        .hint(format!(
+            "run {} again; it won't start while another run is in progress",
+            command!("runbook FILE")
+        ))
+        .hint(format!("view its step results with {}", command!("operation show {id}"))));
     }
     let state = &found.state;
-    Err(Error::new(ExitStatus::Conflict, format!("the operation has ended: it is {state}"))
-        .hint(format!("{} tells what became of its items", command!("operation show {id}"))))
+    Err(Error::new(ExitStatus::Conflict, format!("the operation has already ended ({state})"))
+        .hint(format!("view its results with {}", command!("operation show {id}"))))
 }
 
 /// Defaults the reason for applying, resuming or cancelling to the operation's own. `--break-glass` needs a new reason.
@@ -126,7 +123,7 @@ pub(super) fn repeat_warnings(context: &mut Context<'_>, plan: &PlanOptions) {
 pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Result<Operation> {
     let found = context.store.read_bare(async |tx| operation(tx, id).await).await?;
     context.adopt_server_clock();
-    // Services in one database share the record. In a fleet, each answers only for its own operations.
+    // Services in one database share the audit log. In a fleet, each answers only for its own operations.
     let found = found.filter(|found| match context.store.scope() {
         Scope::Named(own) if context.fleet_member().is_some() => {
             found.service.is_empty() || own.contains(&found.service)
@@ -134,8 +131,8 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
         _ => true,
     });
     found.ok_or_else(|| {
-        Error::not_found(format!("no operation has the id {id}")).hint(format!(
-            "{} shows what is planned, {} all there was",
+        Error::not_found(format!("operation {id} not found")).hint(format!(
+            "run {} for open operations, or {} for the full history",
             command!("operation list"),
             command!("audit list")
         ))

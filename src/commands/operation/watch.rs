@@ -11,6 +11,7 @@ use super::show::find;
 use crate::context::Context;
 use crate::domain::outcome::Fate;
 use crate::domain::tools::ids::parse_uuid;
+use crate::domain::tools::text::counted;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{ExitStatus, Result};
 use crate::store::record::outcomes::{ItemFate, of_operation};
@@ -19,13 +20,13 @@ const EVERY: Duration = Duration::from_secs(2);
 
 #[derive(Args, Clone, Debug)]
 pub struct Watch {
-    /// The operation
+    /// Operation id
     #[arg(value_name = "ID", value_parser = parse_uuid)]
     id: Uuid,
-    /// How often to look
+    /// Polling interval
     #[arg(long, value_name = "DURATION", default_value = "2s", value_parser = parse_duration)]
     every: Duration,
-    /// End as soon as each message has run or failed again, for the service may try it for a long time.
+    /// Stop once each message has run or failed again, because the service may keep retrying for a long time.
     #[arg(skip)]
     first_try: bool,
 }
@@ -50,7 +51,7 @@ impl Watch {
             let (waiting, refailed) = (count(waits), count(Fate::refailed));
             let left = match operation.pending {
                 left if operation.is_open() => {
-                    format!("; the {} has {left} items left to do", operation.action)
+                    format!("; the {} has {} remaining", operation.action, counted(left, "item", "items"))
                 }
                 _ => String::new(),
             };

@@ -29,7 +29,7 @@ const FETCHED_STREAMS: i64 = 25;
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Overview {
-    /// From how many attempts on a message counts as one that fails again and again
+    /// Number of attempts at which a message counts as repeatedly failing
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(0_i32))]
     min_attempts: i32,
 }
@@ -131,29 +131,29 @@ impl TableRow {
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective")
         .shows(|row| row.table.name().into()),
-    Column::new("waiting", "unprocessed rows that nothing about themselves keeps from being claimed").right()
+    Column::new("waiting", "unprocessed rows whose own state allows them to be claimed").right()
         .shows(|row| row.count(WorkState::Waiting).into()),
-    Column::new("leased", "rows that an instance holds").right()
+    Column::new("leased", "rows leased by an instance").right()
         .shows(|row| row.count(WorkState::Leased).into()),
-    Column::new("retrying", "failed rows that wait for their next try").right()
+    Column::new("retrying", "failed rows waiting for a retry").right()
         .shows(|row| row.count(WorkState::Retrying).into()),
-    Column::new("scheduled", "rows that never failed and wait for their time").right().spare()
+    Column::new("scheduled", "rows scheduled for later that have never failed").right().spare()
         .shows(|row| row.count(WorkState::Scheduled).into()),
-    Column::new("parked", "rows that wait for ever").right()
+    Column::new("parked", "rows parked indefinitely").right()
         .shows(|row| row.count(WorkState::Parked).into()),
-    Column::new("coalescing", "outbox rows that wait for the coalesce worker; not stuck").right().spare()
+    Column::new("coalescing", "outbox rows waiting for the coalesce worker; these are not stuck").right().spare()
         .shows(|row| row.count(WorkState::Coalescing).filter(|_| row.table == WorkTable::Outbox).into()),
-    Column::new("failed", "rows of any state with the Failed bit").right()
+    Column::new("failed", "rows in any state with the Failed bit set").right()
         .shows(|row| row.counts.unwrap_or_default().failed.into()),
-    Column::new("poison", "rows of any state whose attempts reach --min-attempts").right()
+    Column::new("poison", "rows in any state that have reached --min-attempts").right()
         .shows(|row| row.counts.map(|counts| counts.poison).into()),
     Column::new(
         "blocked",
-        "heads of streams (one in each table and for each perspective) that block; null for the inbox, where nothing blocks",
+        "stream heads that block later rows, counted per table and perspective; null for the inbox, which never blocks",
     )
     .right()
     .shows(|row| row.survey.filter(|_| row.table != WorkTable::Inbox).map(|survey| survey.blocked).into()),
-    Column::new("stalled", "heads of streams, whether or not they block, that never move by themselves").right()
+    Column::new("stalled", "stream heads that are stuck until someone intervenes, whether or not they block other rows").right()
         .shows(|row| row.survey.map(|survey| survey.stalled).into()),
     Column::new("oldest", "when the oldest unprocessed row was stored").spare()
         .shows(|row| row.counts.and_then(|counts| counts.oldest).into()),
@@ -165,84 +165,85 @@ const DEAD_LETTERS: &[Field<StatusCount>] = &[
     Column::new("status", "pending, recovering, held, recovered or given-up")
         .shows(|row| row.status.to_string().into()),
     Column::new("count", "dead letters").right().shows(|row| row.count.into()),
-    Column::new("oldest", "when the oldest died").shows(|row| row.oldest.into()),
-    Column::new("newest", "when the newest died").shows(|row| row.newest.into()),
+    Column::new("oldest", "when the oldest was dead-lettered").shows(|row| row.oldest.into()),
+    Column::new("newest", "when the newest was dead-lettered").shows(|row| row.newest.into()),
 ];
 
 const STREAMS: &[Field<DiagnosedLane>] = &[
-    Column::new("stream_id", "the stream; null for a row without one")
-        .shows(|row| row.lane.stream_id().into()),
-    Column::new("table", "whose rows wait: outbox, inbox or perspective")
+    Column::new("stream_id", "the stream; null if the row has none").shows(|row| row.lane.stream_id().into()),
+    Column::new("table", "the work table: outbox, inbox or perspective")
         .shows(|row| table_name(&row.lane.place.table).into()),
     Column::new("perspective_name", "which perspective, for perspective events")
         .shows(|row| Some(row.lane.place.perspective.as_str()).filter(|name| !name.is_empty()).into()),
-    Column::new("cause", "why the head does not move, as in stream-diagnosis")
+    Column::new("cause", "why the head is not progressing, as in stream-diagnosis")
         .shows(|row| row.cause.as_ref().map(Cause::name).into()),
-    Column::new("stalled", "whether the head never moves by itself")
+    Column::new("stalled", "whether the head is stuck until someone intervenes")
         .spare()
         .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
     Column::new("since", "when the head was stored").shows(|row| row.lane.place.since.into()),
     Column::new(
         "scheduled_for",
-        "until when the head waits; infinity when parked, null when something else keeps it",
+        "when the head can next run; infinity if parked, null if something else holds it up",
     )
     .ahead()
     .spare()
     .shows(|row| row.lane.head.as_read().and_then(|head| head.row.scheduled_for).into()),
-    Column::new("followers", "unprocessed rows behind the head; null where it blocks none")
+    Column::new("followers", "unprocessed rows behind the head; null if it blocks none")
         .right()
         .shows(|row| row.lane.followers.into()),
     Column::new("oldest_follower_at", "when the oldest of them was stored")
         .spare()
         .shows(|row| row.lane.oldest_follower_at.into()),
-    Column::new("message_id", "the head").spare().shows(|row| row.lane.place.head.into()),
+    Column::new("message_id", "the message at the head of the stream")
+        .spare()
+        .shows(|row| row.lane.place.head.into()),
 ];
 
 pub static KIND: Kind<Vitals> = Kind {
     name: "overview",
     version: 1,
-    doc: "Where one service stands",
+    doc: "The status of one service",
     columns: &[
         Column::service()
             .shows(|vitals| vitals.service.clone().into()),
         Column::new(
             "verdict",
-            "how many heads of streams need somebody and how many go on by themselves, in one sentence",
+            "one sentence saying how many stream heads need attention and how many need no action",
         )
         .shows(|vitals| verdict(vitals).into()),
-        Column::new("instances_live", "instances that are alive, as the service itself judges")
+        Column::new("instances_live", "instances that the service considers live")
             .shows(|vitals| vitals.instances().map(|(live, _)| live).into()),
-        Column::new("instances_gone", "registered instances that are not")
+        Column::new("instances_gone", "registered instances that are no longer live")
             .shows(|vitals| vitals.instances().map(|(_, gone)| gone).into()),
-        Column::new("last_heartbeat_at", "when an instance was last heard of")
+        Column::new("last_heartbeat_at", "time of the latest instance heartbeat")
             .shows(|vitals| vitals.last_heartbeat().into()),
         Column::new(
             "blocked_streams",
-            "heads of streams (one in each table and for each perspective) that block; leases of live instances do not count",
+            "stream heads that block later rows, counted per table and perspective; excludes rows leased by live instances",
         )
         .shows(|vitals| vitals.survey().map(|survey| survey.blocked).into()),
         Column::new(
             "stalled_streams",
-            "heads of streams, whether or not they block, that never move by themselves",
+            "stream heads that are stuck until someone intervenes, whether or not they block other rows",
         )
         .shows(|vitals| vitals.survey().map(|survey| survey.stalled).into()),
         Column::nested(
             "needs",
-            "what somebody has to see to, the most urgent first, and what could not be found out",
+            "problems that need attention, most urgent first, followed by checks with no result",
             &needs::COLUMNS,
         )
         .shows(|vitals| needs::rows(&vitals.findings).into()),
-        Column::nested("tables", "the work tables; null where they could not be read", &TABLES)
+        Column::nested("tables", "the work tables; null if they could not be read", &TABLES)
             .shows(|vitals| tables(vitals).into()),
         Column::nested(
             "dead_letters",
-            "dead letters by status; null where the service keeps none",
+            "dead letters by status; null if the service doesn't keep dead letters",
             &DEAD_LETTERS,
         )
         .shows(|vitals| dead_letters(vitals).into()),
         Column::nested(
             "worst_streams",
-            "the five streams of `stream blocked` whose head was stored first",
+            "the five streams from `stream blocked` with the oldest heads",
             &STREAMS,
         )
         .shows(|vitals| worst_streams(vitals).into()),

@@ -12,6 +12,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::printed::{Command, command};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::duration::coarse;
+use crate::domain::tools::text::counted;
 use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::domain::work_row::WorkState;
 use crate::store::service::parts::Part;
@@ -36,15 +37,15 @@ struct Line {
     command: Option<Command>,
 }
 
-/// The top of the screen: what needs a person, and what is not known.
+/// The top of the screen: what needs attention, and what is unknown.
 fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
     let mut screen =
         Screen { text: String::new(), width: layout.width.unwrap_or(WIDTH), colour: layout.colour };
     let now = needs(&service.findings);
     let nothing = match (now.is_empty(), service.is_complete()) {
         (false, _) => "",
-        (true, true) => ": nothing needs you",
-        (true, false) => ": nothing is known to need you",
+        (true, true) => ": nothing needs attention",
+        (true, false) => ": no known problems",
     };
     screen
         .left_and_right(&format!("{} on {database}{nothing}", service.service), &instances(service, layout));
@@ -58,8 +59,8 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
         let remedy = need.remedy.map(|remedy| Line { style: CALM, text: remedy.to_owned(), command: None });
         [Line { style, text, command: Some(need.command) }].into_iter().chain(remedy).chain(outage_line)
     });
-    screen.section(URGENT, "ACT NOW", starved(service).into_iter().chain(now).collect());
-    screen.section(SOON, "NOT KNOWN", without_result(unknown(&service.findings)));
+    screen.section(URGENT, "NEEDS ATTENTION", starved(service).into_iter().chain(now).collect());
+    screen.section(SOON, "UNKNOWN", without_result(unknown(&service.findings)));
     screen
 }
 
@@ -71,12 +72,12 @@ pub(super) fn brief(service: &Vitals, database: &str, layout: &Layout) -> String
 pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
     let mut screen = top(service, database, layout);
     screen.section(CALM, "ACKNOWLEDGED", acknowledged(service, layout));
-    screen.section(CALM, "CONTINUES BY ITSELF", by_itself(service, layout));
-    screen.section(CALM, "NOT IN THIS DATABASE", without_result(not_applicable(&service.findings)));
+    screen.section(CALM, "NO ACTION NEEDED", no_action_needed(service, layout));
+    screen.section(CALM, "NOT AVAILABLE IN THIS DATABASE", without_result(not_applicable(&service.findings)));
     screen.tables(service, layout);
-    screen.deaths(service, layout);
+    screen.dead_letter_chart(service, layout);
     if !service.parts.is_empty() {
-        screen.line(SOON, "only a part was counted, so there may be more; --thorough counts everything");
+        screen.line(SOON, "counts are partial and may be too low; use --thorough to count everything");
     }
     screen.text
 }
@@ -89,7 +90,7 @@ fn outage(service: &Vitals) -> Option<Line> {
     let mut reasons = FailureReason::OF_OUTAGES.into_iter().chain([FailureReason::MAX_ATTEMPTS_EXCEEDED]);
     reasons.any(|reason| totals.undecided_of(reason) > 0).then(|| Line {
         style: SOON,
-        text: "after an outage, put back the dead letters whose error is transient".to_owned(),
+        text: "after an outage, replay transient failures".to_owned(),
         command: Some(
             command!("replay --verdict retry --status undecided --follow").of(service.service.as_str()),
         ),
@@ -104,13 +105,14 @@ pub(super) fn starving_row(service: &Vitals) -> Option<Uuid> {
 
 fn starved(service: &Vitals) -> Option<Line> {
     let promote = command!("promote {} --table inbox", starving_row(service)?);
-    let text = "the inbox is stuck behind a message without a stream: move it out of the way".to_owned();
+    let text =
+        "the inbox is stuck behind a message with no stream; dead-letter it to unblock the inbox".to_owned();
     Some(Line { style: URGENT, text, command: Some(promote.of(service.service.as_str())) })
 }
 
 fn instances(service: &Vitals, layout: &Layout) -> String {
     let Some((live, gone)) = service.instances() else { return "instances unknown".to_owned() };
-    let mut text = if live == 1 { "1 instance alive".to_owned() } else { format!("{live} instances alive") };
+    let mut text = if live == 1 { "1 live instance".to_owned() } else { format!("{live} live instances") };
     if gone > 0 {
         text.push_str(&format!(", {gone} gone"));
     }
@@ -142,13 +144,13 @@ fn acknowledged(service: &Vitals, layout: &Layout) -> Vec<Line> {
         let (by, known) = finding.acknowledged.as_ref()?;
         let text = finding.need.as_ref().map_or(&finding.message, |need| &need.text);
         let until = known.until.relative_to(layout.now);
-        Some(Line { style: CALM, text: format!("{text} ({}, ends {until})", by.actor), command: None })
+        Some(Line { style: CALM, text: format!("{text} ({}, expires {until})", by.actor), command: None })
     });
     lines.collect()
 }
 
 /// Lists what resolves by itself as long as the service claims work.
-fn by_itself(service: &Vitals, layout: &Layout) -> Vec<Line> {
+fn no_action_needed(service: &Vitals, layout: &Layout) -> Vec<Line> {
     let of = service.service.as_str();
     let mut lines = Vec::new();
     let mut line = |text: String, command: Command| {
@@ -160,16 +162,16 @@ fn by_itself(service: &Vitals, layout: &Layout) -> Vec<Line> {
     }
     match service.survey().map_or(0, |survey| survey.streams.by_themselves()) {
         0 => {}
-        1 => line("1 stream waits for its next try".to_owned(), command!("stream blocked")),
-        count => line(format!("{count} streams wait for their next try"), command!("stream blocked")),
+        1 => line("1 stream will be retried".to_owned(), command!("stream blocked")),
+        count => line(format!("{count} streams will be retried"), command!("stream blocked")),
     }
     let (count, next) = service.dead_letters.as_ref().map_or((0, None), |totals| totals.coming_back());
     if count > 0 {
-        let letters = if count == 1 { "1 dead letter is" } else { &format!("{count} dead letters are") };
+        let letters = counted(count, "dead letter", "dead letters");
         let next = next
             .filter(|next| *next > layout.now)
-            .map(|next| format!(", the first {}", next.relative_to(layout.now)));
-        line(format!("{letters} tried again{}", next.unwrap_or_default()), command!("dlq due"));
+            .map(|next| format!(", starting {}", next.relative_to(layout.now)));
+        line(format!("{letters} will be retried{}", next.unwrap_or_default()), command!("dlq due"));
     }
     lines
 }
@@ -275,21 +277,21 @@ impl Screen {
         }
     }
 
-    fn deaths(&mut self, service: &Vitals, layout: &Layout) {
+    fn dead_letter_chart(&mut self, service: &Vitals, layout: &Layout) {
         let Some(totals) = &service.dead_letters else { return };
         let hours = totals.by_hour();
         let most = hours.into_iter().max().unwrap_or_default();
         let last = totals.last().map(|last| format!("last: {}", last.ago(layout.now)));
         let text = match (most, last) {
             (_, None) => "no dead letters".to_owned(),
-            (0, Some(last)) => format!("dead letters: none within a day, {last}"),
+            (0, Some(last)) => format!("dead letters: none in the last 24h, {last}"),
             // Draw no chart, because the hours that were not read would look quiet.
             (_, Some(last)) if service.parts.contains(&Part::DeadLetters) => {
-                format!("dead letters: at least {} within a day, {last}", hours.iter().sum::<i64>())
+                format!("dead letters: at least {} in the last 24h, {last}", hours.iter().sum::<i64>())
             }
             (most, Some(last)) => {
                 let bars: String = hours.iter().map(|count| bar(*count, most)).collect();
-                format!("dead letters per hour, last day  {bars}  {last}")
+                format!("dead letters per hour, last 24h  {bars}  {last}")
             }
         };
         self.text.push('\n');

@@ -15,7 +15,7 @@ use crate::view::{InService, Kind};
 
 #[derive(Args, Clone, Debug)]
 pub struct Histogram {
-    /// What to group by
+    /// Field to group by
     #[arg(long, value_enum, default_value_t, value_name = "WHAT")]
     by: GroupBy,
     #[command(flatten)]
@@ -28,22 +28,22 @@ pub struct Histogram {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 enum GroupBy {
-    /// Why they failed last
+    /// Latest failure reason
     #[default]
     Reason,
-    /// Attempts; failures of a projection, where they are counted
+    /// Number of attempts, or of failures for projections that count them
     Attempts,
-    /// Message type, or perspective
+    /// Message type or perspective
     Type,
-    /// Where outbox rows go
+    /// Outbox destination
     Destination,
     /// Work table
     Table,
-    /// Tenant: which customers are affected
+    /// Tenant, to see which customers are affected
     Tenant,
-    /// How long ago they were stored
+    /// Time since the row was stored
     Age,
-    /// Signature of the error
+    /// Error signature
     Signature,
 }
 
@@ -136,5 +136,4 @@ fn group(counted: Counted, by: GroupBy) -> Group {
     Group { key, example, count: counted.count, needs_you: None, oldest, newest }
 }
 
-pub static KIND: Kind<InService<Bar>> =
-    histogram::kind("poison-histogram", "Failed rows of the work tables that have something in common");
+pub static KIND: Kind<InService<Bar>> = histogram::kind("poison-histogram", "A group of failed work rows");

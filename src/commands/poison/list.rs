@@ -33,17 +33,17 @@ use crate::store::{Decoded, ReadTx};
 use crate::view::{Cell, Column, InService, Kind, Lookup, Shape, Shown};
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("min_attempts", |arg| arg.help("At least so many attempts; for projections so many failures [default: 10, without --attempts]")))]
+#[command(mut_arg("min_attempts", |arg| arg.help("Minimum number of attempts, or of failures for projections [default: 10, unless --attempts is set]")))]
 pub struct List {
-    /// After how many attempts the service moves a row to the dead letters; `dies_in` is calculated from it
+    /// Number of attempts after which the service dead-letters a row; used to calculate `dies_in`
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(1_i32))]
     max_attempts: i32,
-    /// List rows that failed again and again with the same error, instead of those with ten attempts
+    /// List rows that repeatedly failed with the same error, instead of rows with 10 or more attempts
     #[arg(long, conflicts_with_all = ["min_attempts", "attempts", "never_attempted"])]
     by_signature: bool,
     #[command(flatten)]
     filter: WorkFlags,
-    /// Order of the rows
+    /// Sort order
     #[arg(long, value_enum, default_value_t, value_name = "ORDER", help_heading = "Page")]
     sort: CandidateOrder,
     #[command(flatten)]
@@ -220,12 +220,9 @@ impl listing::List for PoisonCandidates {
     fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<Step> {
         let id = key.message_id;
         vec![
-            ("why it does not move", command!("stream blocked {id}").of(service)),
-            ("what is in it", command!("message show {id} --payload").of(service)),
-            (
-                "out of the way, with a report for its developers",
-                command!("promote {id} --report").of(service),
-            ),
+            ("diagnose", command!("stream blocked {id}").of(service)),
+            ("view payload", command!("message show {id} --payload").of(service)),
+            ("dead-letter and report", command!("promote {id} --report").of(service)),
         ]
     }
 
@@ -240,7 +237,7 @@ impl listing::List for PoisonCandidates {
 
 /// Finds the rows that are due but that no claim takes or finishes.
 ///
-/// They never die, because the service dead-letters only what it claims.
+/// They are never dead-lettered, because the service dead-letters only what it claims.
 async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTreeSet<RowKey>> {
     let now = tx.now();
     let rows = rows.iter().filter_map(|(_, row)| match row {
@@ -257,7 +254,7 @@ async fn stalled(tx: &mut ReadTx<'_>, rows: &[poison::Candidate]) -> Result<BTre
     Ok(facts.into_iter().filter_map(|(key, facts)| stalls(facts).then_some(key)).collect())
 }
 
-/// Works out when the row dies at the earliest. `stalls` means that it never does: no claim takes or finishes it, or
+/// Works out the earliest dead-letter time. `stalls` means that there is none: no claim takes or finishes it, or
 /// the service keeps no dead letters and retries forever.
 fn candidate(row: WorkRow, max_attempts: i32, stalls: bool, now: Instant, judged: Judged) -> Candidate {
     let state = row.state(now);
@@ -285,46 +282,46 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
             .shows(|row| row.work.table.name().into()),
         Column::new("message_type", "message type; the perspective of a perspective event").type_name()
             .shows(|row| row.work.message_type.as_deref().or(row.work.perspective_name.as_deref()).into()),
-        Column::new("tries", "what its order and its end go by: attempts, or the failures of a projection")
+        Column::new("tries", "the count used for sorting and dead-lettering: attempts, or failures for a projection")
             .right()
             .drawn()
             .shows(|row| row.work.tries().into()),
-        Column::new("attempts", "claims so far").wide().right().shows(|row| row.work.attempts.into()),
-        Column::new("failures", "failures of a perspective event; null where they are not counted")
+        Column::new("attempts", "number of times it has been claimed").wide().right().shows(|row| row.work.attempts.into()),
+        Column::new("failures", "failures of a perspective event; null if the service doesn't count them")
             .wide()
             .right()
             .shows(|row| row.work.failures.into()),
         Column::new("failed", "whether a failure was ever reported (Failed bit)").spare()
             .shows(|row| row.work.status.is_failed().into()),
-        Column::new("failure_reason", "why it failed last; unknown is also what a row begins with").spare()
+        Column::new("failure_reason", "the latest failure reason; new rows also start as unknown").spare()
             .shows(|row| row.work.failure_reason.map(|reason| reason.to_string()).into()),
         Column::new("state", "waiting, leased, retrying, scheduled, parked or coalescing").spare()
             .shows(|row| row.state.name().into()),
-        Column::new("scheduled_for", "not claimed before; infinity when parked").ahead().spare()
+        Column::new("scheduled_for", "earliest time it can be claimed; infinity if parked").ahead().spare()
             .shows(|row| row.work.scheduled_for.into()),
         Column::new(
             "dies_in",
-            "how soon, at the earliest, the service dead-letters it and its followers run past it; null when it is parked, leased or coalescing, or when it was never tried or no claim takes it",
+            "minimum time until the service dead-letters it and later messages run without it; null if it is parked, leased, coalescing, never attempted or never claimed",
         )
         .spare_last()
         .shows(|row| row.dies_in.into()),
-        Column::new("signature", "signature of the error").wide()
+        Column::new("signature", "the error signature").wide()
             .shows(|row| row.work.error.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
-        Column::new("error", "its last error, the first 4,000 characters").below()
+        Column::new("error", "the latest error, truncated to 4,000 characters").below()
             .shows(|row| row.work.error.clone().into()),
         Column::new("created_at", "when it was stored").spare().shows(|row| row.work.created_at.into()),
         Column::new("stream_id", "the stream").wide().shows(|row| row.work.stream_id.into()),
-        Column::new("destination", "where an outbox row goes").wide()
+        Column::new("destination", "the destination of an outbox row").wide()
             .shows(|row| row.work.destination.clone().into()),
-        Column::new("handler_name", "which handler an inbox row is for").wide()
+        Column::new("handler_name", "the handler of an inbox row").wide()
             .shows(|row| row.work.handler_name.clone().into()),
-        Column::new("perspective_name", "which perspective a perspective event is for").wide()
+        Column::new("perspective_name", "the perspective of a perspective event").wide()
             .shows(|row| row.work.perspective_name.clone().into()),
-        Column::new("instance_id", "who holds it, or held it last").wide()
+        Column::new("instance_id", "the instance that holds or last held the lease").wide()
             .shows(|row| row.work.instance_id.into()),
-        Column::new("lease_expiry", "until when it is held").ahead().wide()
+        Column::new("lease_expiry", "when the lease expires").ahead().wide()
             .shows(|row| row.work.lease_expiry.into()),
-        Column::new("at_most_once", "the schedule of which it is an at-most-once occurrence")
+        Column::new("at_most_once", "the at-most-once schedule it belongs to")
             .shows(|row| row.work.at_most_once.clone().into()),
         VERDICT.shows(|row| verdict_cell(row.judged.judgement.as_ref())),
         RULE.shows(|row| rule_cell(row.judged.judgement.as_ref())),

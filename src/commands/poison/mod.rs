@@ -11,7 +11,7 @@ use crate::error::{ExitStatus, Result};
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// Count the failed rows by what they have in common
+    /// Count failed rows by reason, type or another field
     Histogram(histogram::Histogram),
     /// List poison candidates, most attempts first
     List(list::List),

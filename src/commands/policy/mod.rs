@@ -1,4 +1,4 @@
-//! `whizbang policy ..`: what one person may not do alone, and which looks are recorded.
+//! `whizbang policy ..`: which changes need approval, and which payload views are logged.
 
 pub mod set;
 pub mod show;
@@ -12,9 +12,9 @@ use crate::error::Result;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// Show which changes need the approval of a second person
+    /// Show which changes need approval
     Show(show::Show),
-    /// Set how many items one person may change alone; only for the owner of the schema whizbang_operator
+    /// Set how many items can be changed without approval (whizbang_operator schema owner only)
     Set(set::Set),
 }
 

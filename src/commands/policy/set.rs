@@ -1,4 +1,4 @@
-//! `whizbang policy set`: says how many items of an action one person may do alone, and which looks are recorded.
+//! `whizbang policy set`: sets the thresholds for approvals and for logging payload views.
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -8,6 +8,7 @@ use crate::changes::OneStep;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::settings::environment_name;
@@ -20,21 +21,21 @@ const ANY: &str = "any";
 #[derive(Args, Clone, Debug)]
 #[command(
     mut_arg("break_glass", |arg| arg.hide(true)),
-    after_long_help = "Every rule counts, and the strictest one decides. The environment comes from the profile of the person who makes \
-                       the change; a rule for any environment does not depend on it. A rule for `look` asks for no second person, but for a \
-                       record of who saw what is in the messages."
+    after_long_help = "All matching rules apply, and the strictest wins. The environment comes from the profile of the person making \
+        the change. A rule for any environment applies regardless of profile. A rule for `look` doesn't require approval. \
+        Instead, it records in the audit log who viewed message payloads."
 )]
 pub struct Set {
-    /// What is done, such as `replay`; `any`: every change of messages; `look`: seeing what is in them
+    /// Action, such as `replay`; use `any` for all message changes, or `look` for payload views
     #[arg(value_name = "ACTION", value_parser = PossibleValuesParser::new(actions_with_rules()))]
     action: String,
-    /// A change of more items than this needs a second person, a look at more is recorded; 0: every one
+    /// Require approval for changes to more than N items, or log views of more than N messages; 0 means always
     #[arg(long, value_name = "N", required_unless_present = "never", value_parser = clap::value_parser!(i64).range(0..))]
     over: Option<i64>,
     /// Delete the rule
     #[arg(long, conflicts_with = "over")]
     never: bool,
-    /// Only in this environment, as the profiles name it
+    /// Apply the rule only in this environment, as named in profiles
     #[arg(long, value_name = "NAME", default_value = ANY)]
     environment: String,
     #[command(flatten)]
@@ -53,10 +54,10 @@ impl Set {
         let (action, environment) = (self.action, environment_name(&self.environment));
         let message = match self.over {
             Some(over) if action == Action::Look.name() => {
-                format!("a look at more than {over} messages is recorded")
+                format!("views of more than {} are logged", counted(over, "message", "messages"))
             }
-            Some(over) => format!("more than {over} items need a second person"),
-            None => "the rule is deleted".to_owned(),
+            Some(over) => format!("changes to more than {} need approval", counted(over, "item", "items")),
+            None => "delete the rule".to_owned(),
         };
         let name = if environment == ANY { action.clone() } else { format!("{action} in {environment}") };
         let rule = json!({"action": action, "environment": environment, "over_items": self.over});
@@ -81,10 +82,7 @@ fn explain_forbidden(error: Error) -> Error {
     if error.status() != ExitStatus::Forbidden {
         return error;
     }
-    Error::new(
-        ExitStatus::Forbidden,
-        "the policy can only be changed by the owner of the schema whizbang_operator",
-    )
-    .hint("connect as the database role that ran `migrate run`")
-    .because(error)
+    Error::new(ExitStatus::Forbidden, "only the owner of the whizbang_operator schema can change the policy")
+        .hint("connect as the database role that ran `migrate run`")
+        .because(error)
 }

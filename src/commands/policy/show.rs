@@ -1,4 +1,4 @@
-//! `whizbang policy show`: which changes need the approval of a second person.
+//! `whizbang policy show`: which changes need approval.
 
 use clap::Args;
 
@@ -16,13 +16,13 @@ impl Show {
         let rules = context.store.read_bare(async |tx| approvals::rules(tx).await).await?;
         let status = context.emit(&KIND, &rules, &Summary::new())?;
         context.console.note(
-            "Every rule counts. To complete a saga, or to settle a finding with money at risk, always takes a second person.",
+            "All matching rules apply. Completing a saga or resolving a finding with money at risk always needs approval.",
         );
         context.console.note(
-            "A rule for `look` needs no second person: the record keeps who saw what is in more messages than that.",
+            "A rule for `look` doesn't require approval. It logs payload views above the limit in the audit log.",
         );
-        context.next_step("to see what waits for approval", &command!("operation list"));
-        context.next_step("to change a rule", &command!("policy set replay --over 1000"));
+        context.next_step("list pending approvals", &command!("operation list"));
+        context.next_step("change a rule", &command!("policy set replay --over 1000"));
         Ok(status)
     }
 }
@@ -30,15 +30,18 @@ impl Show {
 pub static KIND: Kind<Rule> = Kind {
     name: "policy",
     version: 1,
-    doc: "One rule: changes that need the approval of a second person, or looks that are recorded",
+    doc: "One rule that requires approval for changes or logs payload views",
     columns: &[
-        Column::new("action", "what is done; any: every change of messages").shows(|rule| rule.action.as_str().into()),
-        Column::new("environment", "the environment that the profile names; any: all of them").shows(|rule| rule.environment.as_str().into()),
+        Column::new("action", "the action; any means all message changes")
+            .shows(|rule| rule.action.as_str().into()),
+        Column::new("environment", "the profile's environment; any means all environments")
+            .shows(|rule| rule.environment.as_str().into()),
         Column::new(
             "over_items",
-            "a change of more items than this needs a second person; a look at more messages than this is recorded",
+            "changes to more items than this need approval; views of more messages than this are logged",
         )
-        .right().shows(|rule| rule.over_items.into()),
+        .right()
+        .shows(|rule| rule.over_items.into()),
     ],
     id: "action",
     shape: Shape::List,

@@ -102,11 +102,14 @@ impl Case {
                 Next::Ask => return Proposal::Wait(format!("{repair} for {invariant} is {state}")),
                 Next::Human => {
                     let why = begun.why.as_deref().unwrap_or("it failed");
-                    return Proposal::Human(format!("{state}: {why}; remains: {}", begun.remains.join(", ")));
+                    return Proposal::Human(format!(
+                        "{state}: {why}; remaining: {}",
+                        begun.remains.join(", ")
+                    ));
                 }
                 Next::Make if self.problems.is_empty() => {
-                    let why = format!("{repair} for {invariant} was cut off before its effect");
-                    return Proposal::Wait(format!("{why}, and nothing is wrong now"));
+                    let why = format!("{repair} for {invariant} was interrupted before it took effect");
+                    return Proposal::Wait(format!("{why}, and the saga has no problems now"));
                 }
                 Next::Make | Next::Nothing => {}
             }
@@ -116,7 +119,7 @@ impl Case {
                 let standing = definition.standing(saga);
                 definition.propose(self.policy(), standing, self.overdue.is_some(), &self.answers)
             }
-            None => Proposal::Human("no saga has this id".to_owned()),
+            None => Proposal::Human("saga not found".to_owned()),
         }
     }
 }
@@ -220,7 +223,7 @@ pub(super) async fn find(
         sweep.found.uncompared = ledger.uncompared;
         let name = ledger.name.clone();
         let orphans = ledger.orphans().map_err(|why| {
-            Error::usage(format!("{name}: {why}")).hint("nothing was changed: findings stay as they are")
+            Error::usage(format!("{name}: {why}")).hint("nothing was changed, and findings were not updated")
         })?;
         orphans.for_each(|(key, found)| sweep.note(&key, found));
     }
@@ -348,7 +351,7 @@ impl Reconciliation {
     ) -> Result<()> {
         let each = definition.probes.len() as u64;
         let mut left = self.cases.iter().filter(|case| case.saga.is_some()).count() as u64 * each;
-        let progress = context.console.progress("questions to the participants", Some(left));
+        let progress = context.console.progress("probing participants", Some(left));
         for case in &mut self.cases {
             if limits.too_many_unanswered(*questions, left) {
                 break;

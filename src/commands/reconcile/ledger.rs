@@ -18,22 +18,22 @@ use crate::input::unicode::utf8;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Ledger")]
 pub(super) struct LedgerFlags {
-    /// Compare the sagas with a report of the payment provider: a csv file with a heading
+    /// Compare sagas with a payment provider's report (a CSV file with a header row)
     #[arg(long, value_name = "FILE", requires = "as_of")]
     ledger: Option<PathBuf>,
-    /// The column of the report with the id of the saga
+    /// Report column that contains the saga id
     #[arg(long, value_name = "COLUMN", default_value = "saga_id", requires = "ledger")]
     key: String,
-    /// The column with the amount; a refund is below zero
+    /// Report column that contains the amount; refunds are negative
     #[arg(long, value_name = "COLUMN", default_value = "amount", requires = "ledger")]
     amount: String,
-    /// The column with the currency [default: currency, or that of the saga where there is no such column]
+    /// Report column that contains the currency [default: currency, or the saga's currency if there is no such column]
     #[arg(long, value_name = "COLUMN", requires = "ledger")]
     currency: Option<String>,
-    /// What the amounts have before the fraction, where the report does not show it: `1.228` may be either
+    /// Decimal separator, for reports with ambiguous amounts such as `1.228`
     #[arg(long, value_name = "MARK", value_enum, requires = "ledger")]
     decimal: Option<DecimalMark>,
-    /// When the report was made; it has to have all payments until then
+    /// When the report was generated; it must include all payments up to this time
     #[arg(long, value_name = "TIME", requires = "ledger")]
     as_of: Option<String>,
 }
@@ -55,8 +55,8 @@ impl LedgerFlags {
         let now = context.now();
         let as_of = parse_time(as_of, now).map_err(|why| Error::usage(format!("--as-of: {why}")))?;
         if as_of > now {
-            return Err(Error::usage("--as-of is in the future, and no report has the payments until then")
-                .hint("give the time at which the report was made"));
+            return Err(Error::usage("--as-of can't be in the future")
+                .hint("pass the time when the report was generated"));
         }
         let name = path.display().to_string();
         let source = File::open(path).and_then(utf8).map_err(|error| unreadable(&name, error))?;
@@ -68,7 +68,7 @@ impl LedgerFlags {
             .collect();
         let heading = Heading::find(&mut records, &named).map_err(|error| match error.hints() {
             [] => error,
-            _ => error.hint("name others with --key, --amount and --currency"),
+            _ => error.hint("choose different columns with --key, --amount and --currency"),
         })?;
         let [key_at, amount_at, currency_at] =
             [&self.key, &self.amount, self.currency.as_deref().unwrap_or("currency")]
@@ -82,9 +82,8 @@ impl LedgerFlags {
             };
             let (line, key, amount) = (records.line(), field(key_at), field(amount_at));
             if key.is_empty() {
-                return Err(
-                    records.refuse(Some(&self.key), "it names no saga; remove the line if it is a sum")
-                );
+                return Err(records
+                    .refuse(Some(&self.key), "the saga id is missing; remove the line if it is a total"));
             }
             let seen = amounts.see(line, &amount);
             seen.map_err(|why| records.refuse(Some(&self.amount), &format!("'{amount}' is {why}")))?;
@@ -97,16 +96,18 @@ impl LedgerFlags {
         }
         if entries.is_empty() {
             return Err(Error::usage(format!(
-                "{name} has a heading and no payment; findings stay as they are"
+                "{name} has a header row but no payments; findings were not updated"
             )));
         }
         let shown = amounts.mark(self.decimal).map_err(|(line, why)| {
             refuse(&name, line, Some(&self.amount), &why)
-                .hint("say which it is with `--decimal point` or `--decimal comma`")
+                .hint("specify `--decimal point` or `--decimal comma`")
         })?;
         if let Some((text, line)) = shown.decided {
             let mark = shown.mark.name();
-            context.console.note(&format!("{name}: '{text}' is read with a {mark}, for line {line} has one"));
+            context
+                .console
+                .note(&format!("{name}: reading '{text}' with a {mark} because line {line} uses one"));
         }
         let mut ledger = Ledger::new(&name, as_of);
         for Entry { line, key, amount, currency } in entries {

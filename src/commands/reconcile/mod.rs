@@ -15,6 +15,7 @@ use crate::commands::running_alone::AloneFlags;
 use crate::commands::saga::sources::SagaFlags;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult};
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::flags::reason::ChangeFlags;
@@ -27,26 +28,26 @@ const MAX_UNKNOWN: &str = "10%";
 const LIMIT: u32 = 500;
 
 #[derive(Args, Clone, Debug)]
-#[command(mut_arg("yes", |arg| arg.help("Do not ask; --apply asks only on a terminal")),
-          mut_arg("dry_run", |arg| arg.help("Only propose repairs, also with --apply")),
-          mut_arg("expect", |arg| arg.help("Make no repair unless exactly this number is proposed")))]
+#[command(mut_arg("yes", |arg| arg.help("Skip the confirmation prompt (--apply only prompts on a terminal)")),
+          mut_arg("dry_run", |arg| arg.help("Only propose repairs, even with --apply")),
+          mut_arg("expect", |arg| arg.help("Repair nothing unless exactly this many repairs are proposed")))]
 pub struct Reconcile {
-    /// The kind of saga: NAME of a section `[saga.NAME]` in the configuration
+    /// Kind of saga, as named by a `[saga.NAME]` section in the configuration
     #[arg(value_name = "NAME")]
     name: String,
-    /// Make the repairs; without this flag they are only proposed
+    /// Apply the repairs instead of only proposing them
     #[arg(long)]
     apply: bool,
-    /// Make at most N repairs
+    /// Maximum number of repairs
     #[arg(long, value_name = "N", default_value_t = 10)]
     max_repairs: u64,
-    /// Make no repair if more than this share of the questions gets no answer, for then a participant is down
+    /// Repair nothing if more than this percentage of probes get no answer, which suggests a participant is down
     #[arg(long, value_name = "P%", value_parser = parse_percent, default_value = MAX_UNKNOWN)]
     max_unknown: u32,
-    /// Ask at most N questions a second
+    /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
     rate: u32,
-    /// Look at N sagas at most: first those that violate an invariant, then those that are late the longest
+    /// Maximum number of sagas to examine; invariant violations come first, then the most overdue
     #[arg(long, value_name = "N", default_value_t = LIMIT, value_parser = at_least(1_u32))]
     limit: u32,
     #[command(flatten)]
@@ -111,7 +112,7 @@ impl Reconcile {
         let mut questions = Questions::at(self.rate);
         let mut found = cases::find(context, &definition, &service, ledger, limits.cases).await?;
         if apply && let Some((invariant, error)) = found.unchecked.pop() {
-            let unknown = format!("which sagas violate {invariant}, which has a say in who repairs them");
+            let unknown = format!("which sagas violate {invariant}, which affects how they are repaired");
             return Err(unanswered(error, &unknown, &format!("the invariant {invariant}")));
         }
         found.ask(context, &definition, &mut questions, limits).await?;
@@ -134,7 +135,7 @@ impl Reconcile {
                 && let Err(error) = cases::find(context, &definition, &service, None, 0).await
             {
                 context.console.warn(&format!(
-                    "repaired sagas stay in the list of findings until the next run: {}",
+                    "findings for the repaired sagas stay open until the next run: {}",
                     error.with_causes()
                 ));
             }
@@ -151,10 +152,10 @@ impl Reconcile {
         let Questions { asked, unknown, .. } = questions;
         let rest = match found.unasked() {
             0 => String::new(),
-            rest => format!("; {rest} sagas were not asked about any more"),
+            rest => format!("; {} not probed", counted(rest, "remaining saga was", "remaining sagas were")),
         };
         context.console.warn(&format!(
-            "Nothing is repaired, because a participant seems to be down: {unknown} of {asked} questions have no answer, \
+            "repairs were skipped because a participant seems to be down: {unknown} of {asked} probes got no answer, \
              and --max-unknown allows {}%{rest}",
             self.max_unknown
         ));

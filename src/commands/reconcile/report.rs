@@ -9,6 +9,7 @@ use crate::domain::change::ItemResult;
 use crate::domain::printed::{command, quote};
 use crate::domain::saga::Definition;
 use crate::domain::saga::repair::Proposal;
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::sagas::ask::Questions;
 use crate::view::{Column, Kind, Shape, Summary};
@@ -55,7 +56,7 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
     for (invariant, error) in &found.unchecked {
         let why = error.with_causes();
         context.console.warn(&format!(
-            "the invariant {invariant} could not be checked, and until it can be, no saga is repaired: {why}"
+            "no sagas can be repaired because invariant {invariant} could not be checked: {why}"
         ));
     }
     for outcome in found.cases.iter().filter_map(|case| Some(&case.repaired.as_ref()?.outcome)) {
@@ -70,32 +71,36 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
         Intent::Propose if repairs > 0 && found.unchecked.is_empty() => {
             // Suggest the same command, because another ledger or other limits could propose more.
             context.console.note(&format!(
-                "Nothing was repaired. To make all proposed repairs, run the same command with `--apply --max-repairs {repairs}`"
+                "Nothing was repaired. To apply all proposed repairs, rerun this command with `--apply --max-repairs {repairs}`"
             ));
         }
         Intent::Apply if repairs > 0 => {
-            context.console.note(&format!("{repairs} proposed repairs are left for the next run"));
+            context.console.note(&format!(
+                "{} left for the next run",
+                counted(repairs, "proposed repair is", "proposed repairs are")
+            ));
         }
         _ => {}
     }
     let human = found.cases.iter().filter(|case| proposed(case).0 == "human").count();
     if human > 0 {
         context.console.note(&format!(
-            "{human} sagas need a person; to see all open findings: {}",
+            "{} manual review; list open findings with {}",
+            counted(human, "saga needs", "sagas need"),
             command!("finding list --saga {} --state open", quote(name))
         ));
     }
     for (count, what) in [
-        (found.left_out, "more sagas were not looked at; `--limit` says how many are"),
-        (found.unknown, "sagas have no id, or no time that tells whether they are late"),
-        (found.not_yet_reported, "sagas changed after the ledger was made, and are not in it yet"),
+        (found.left_out, "not examined; raise `--limit` to include more"),
+        (found.unknown, "not checked for delays because the id or a timestamp is missing"),
+        (found.not_yet_reported, "changed after the ledger was generated and not in it yet"),
         (
             found.uncompared,
-            "sagas could not be compared with the ledger, for they have no amount or no time, or share their id",
+            "not compared with the ledger because of a missing amount, a missing timestamp or a duplicate id",
         ),
     ] {
         if count > 0 {
-            context.console.note(&format!("{count} {what}"));
+            context.console.note(&format!("{} {what}", counted(count, "saga", "sagas")));
         }
     }
 }
@@ -107,7 +112,7 @@ fn proposed(case: &Case) -> (&'static str, Option<&str>) {
         Some(Proposal::NotUndone) => ("record", Some("its own compensation did not finish")),
         Some(Proposal::Wait(why)) => ("wait", Some(why)),
         Some(Proposal::Human(why)) => ("human", Some(why)),
-        None => ("wait", Some("nobody was asked about it")),
+        None => ("wait", Some("not probed")),
     }
 }
 
@@ -131,58 +136,58 @@ pub(super) fn message(case: &Case) -> String {
 pub static KIND: Kind<Case> = Kind {
     name: "reconciliation",
     version: 1,
-    doc: "One saga with a problem, and what is to be done about it",
+    doc: "One saga with a problem, and the proposed repair",
     columns: &[
         Column::new("saga_id", "the id of the saga").whole().shows(|case| case.saga_id.clone().into()),
-        Column::new("state", "its state, in the service's words; null: no saga has this id").spare_last()
+        Column::new("state", "its state, as named by the service; null if the saga was not found").spare_last()
             .shows(|case| case.saga.as_ref().and_then(|saga| saga.state.clone()).into()),
         Column::new(
             "repair",
-            "what is to be done: compensate, complete, record (its own compensation failed), wait (a participant does not answer, or a repair is running) or human (a person has to decide)",
+            "the proposed action: compensate, complete, record (its own compensation failed), wait (a participant is not responding, or a repair is running) or human (needs a manual decision)",
         ).shows(|case| proposed(case).0.into()),
         Column::new(
             "result",
-            "done, skipped, failed or pending (not confirmed yet); null: nothing was tried",
+            "done, skipped, failed or pending (not confirmed yet); null if nothing was attempted",
         ).shows(|case| case.repaired.as_ref().map(|repaired| repaired.outcome.result.name()).into()),
-        Column::new("amount", "money at risk; an exact decimal as text").right().spare_last()
+        Column::new("amount", "money at risk, as an exact decimal string").right().spare_last()
             .shows(|case| case.saga.as_ref().and_then(|saga| Some(saga.amount?.to_string())).into()),
         Column::new("currency", "the currency of the amount").spare()
             .shows(|case| case.saga.as_ref().and_then(|saga| saga.currency.clone()).into()),
         Column::new("wrong", "what is wrong with it").wide().shows(|case| problems(case).into()),
-        Column::new("probes", "what each participant says: durable, not-durable, repeated or unknown").wide()
+        Column::new("probes", "each participant's answer: durable, not-durable, repeated or unknown").wide()
             .shows(|case| answers(case).into()),
         Column::new(
             "repair_state",
-            "how far the repair is: started, made, unknown, refused, done, compensation-failed or failed",
+            "status of the repair: started, made, unknown, refused, done, compensation-failed or failed",
         )
         .wide().shows(|case| case.repaired.as_ref().and_then(|repaired| Some(repaired.state?.name())).into()),
         Column::new("invariant", "the invariant that the repair is for").wide()
             .shows(|case| case.chief().map(|problem| problem.invariant.clone()).into()),
         Column::new("standing", "its standing, as in `saga list`").wide()
             .shows(|case| case.standing.map(|standing| standing.name()).into()),
-        Column::new("overdue_since", "since when it is late").wide().shows(|case| case.overdue.into()),
-        Column::new("operation_id", "the operation of the repair in the record").wide()
+        Column::new("overdue_since", "when it became overdue").wide().shows(|case| case.overdue.into()),
+        Column::new("operation_id", "the repair's operation in the audit log").wide()
             .shows(|case| case.repaired.as_ref().map(|repaired| repaired.operation_id).into()),
         Column::new(
             "message",
-            "what is wrong, what the participants say and why nothing is done, or what became of the repair",
+            "the problem, the probe answers and why no repair was made, or the result of the repair",
         )
         .whole().shows(|case| message(case).into()),
     ],
     id: "saga_id",
     shape: Shape::List,
     summary: &[
-        ("compensate", "sagas that have to be undone"),
+        ("compensate", "sagas that need compensation"),
         ("complete", "sagas that can be completed"),
         ("record", "sagas whose own compensation failed"),
         ("wait", "sagas that have to wait"),
-        ("human", "sagas that need a person"),
+        ("human", "sagas that need a manual decision"),
         ("left_out", "sagas beyond --limit"),
-        ("asked", "questions to participants"),
-        ("unanswered", "questions without an answer"),
-        ("overdue_unknown", "sagas without an id, or of which it is not known whether they are late"),
-        ("not_yet_reported", "sagas that changed after the ledger was made, and differ from it"),
+        ("asked", "probes run"),
+        ("unanswered", "probes that got no answer"),
+        ("overdue_unknown", "sagas that have no id or could not be checked for delays"),
+        ("not_yet_reported", "sagas that differ from the ledger but changed after it was generated"),
         ("uncompared", "sagas that could not be compared with the ledger"),
-        ("applied", "whether repairs were made, and not only proposed"),
+        ("applied", "whether repairs were applied rather than only proposed"),
     ],
 };

@@ -30,7 +30,7 @@ pub(super) fn chart(window: &Window, layers: &[Layer<'_>], changes: &[Instant], 
     let peak = (0..window.edges.len() - 1).rev().max_by_key(|period| sum(*period)).unwrap_or(0);
     let most = sum(peak);
     if most == 0 {
-        return html!("<p class='empty'>None found in this time.{}</p>", outside(layers));
+        return html!("<p class='empty'>None found in this period.{}</p>", outside(layers));
     }
     let keys: Html = layers
         .iter()
@@ -47,9 +47,9 @@ pub(super) fn chart(window: &Window, layers: &[Layer<'_>], changes: &[Instant], 
          <line class='grid' x2='100%' y1='{3}' y2='{3}'/><text y='15'>{4}</text>{5}{6}{7}</svg>\
          <p class='small'>{2}{8}</p>",
         keys,
-        (!changes.is_empty()).then(|| html!("<li><i class='mark'></i>a recorded change</li>")),
+        (!changes.is_empty()).then(|| html!("<li><i class='mark'></i>operator change</li>")),
         html!(
-            "One bar is {}. The highest is {}, from {}.",
+            "Each bar covers {}. The peak is {}, starting at {}.",
             exact(window.step),
             most,
             clock.short(window.edges[peak])
@@ -112,5 +112,5 @@ fn outside(layers: &[Layer<'_>]) -> Html {
     let before: i64 = layers.iter().map(|layer| layer.series.before).sum();
     let after: i64 = layers.iter().map(|layer| layer.series.after).sum();
     let sides = [(before, "earlier"), (after, "later")].into_iter().filter(|(count, _)| *count > 0);
-    sides.map(|(count, when)| html!(" Stored {}, and not drawn: {}.", when, count)).collect()
+    sides.map(|(count, when)| html!(" Not shown (stored {}): {}.", when, count)).collect()
 }

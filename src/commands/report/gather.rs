@@ -58,8 +58,8 @@ impl Report {
         let [since, until] = [since, until].map(|time| time.map_or(now, |time| time.fix(now)));
         let until = until.min(now);
         let window = &Window::new(since, until).ok_or_else(|| {
-            Error::usage(format!("a report cannot begin at {since} and end at {until}"))
-                .hint("give a `--since` that is in the past and before `--until`")
+            Error::usage(format!("invalid report period: {since} to {until}"))
+                .hint("`--since` must be in the past and before `--until`")
         })?;
         let options = CheckOptions::of(context, DEFAULT_MAX_ATTEMPTS);
         let vitals = Vitals::fetch(&mut context.store, &options).await;
@@ -142,7 +142,7 @@ impl Reader<'_> {
             Some(ExitStatus::Timeout) => {
                 let longer = self.within().as_secs().saturating_mul(4).max(60);
                 format!(
-                    "Could not read {what} within {}. `--within {longer}s` allows more time.",
+                    "Could not read {what} within {}. Use `--within {longer}s` to allow more time.",
                     exact(self.within())
                 )
             }
@@ -200,7 +200,10 @@ impl Reader<'_> {
             let all = command!("stream blocked --stalled").of(self.service);
             self.left_out(
                 Part::StuckStreams,
-                format!("The chart has the {} oldest stuck streams. {all} lists all.", series.total()),
+                format!(
+                    "The chart shows only the oldest stuck streams ({}). Run {all} to list them all.",
+                    series.total()
+                ),
             );
         }
         Some(Stuck { count: found.streams.stuck, series })
@@ -244,12 +247,12 @@ impl Reader<'_> {
         let list = async |tx: &mut ReadTx<'_>| {
             audit::list(tx, &filter, TimeOrder::Oldest, None, CHANGES as i64 + 1).await
         };
-        let operations = self.read(Part::Changes, "the record", list).await?;
+        let operations = self.read(Part::Changes, "the audit log", list).await?;
         if let Some(next) = operations.get(CHANGES) {
             let rest = command!("audit list --sort oldest --since {}", next.started_at).of(self.service);
             self.left_out(
                 Part::Changes,
-                format!("These are the first {CHANGES} changes. {rest} lists the rest."),
+                format!("Showing the first {CHANGES} changes. Run {rest} to list the rest."),
             );
         }
         let changes = operations.into_iter().take(CHANGES).map(|operation| Change {

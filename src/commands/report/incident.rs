@@ -15,7 +15,7 @@ pub struct Incident {
     pub profile: Option<String>,
     pub read_at: Instant,
     pub window: Window,
-    /// Era B: the dead letters are those of all services of the database.
+    /// Whether all services in the database share one dead-letter table.
     pub shared_dead_letters: bool,
     pub deaths: Option<Deaths>,
     pub stuck: Option<Stuck>,

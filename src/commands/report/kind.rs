@@ -47,37 +47,37 @@ fn timeline(incident: &Incident) -> Rows {
 }
 
 const TIMELINE: &[Field<Period>] = &[
-    Column::new("from", "when the period begins; null in the row for all earlier times")
+    Column::new("from", "start of the period; null in the row for all earlier times")
         .shows(|row| row.from.into()),
-    Column::new("until", "when it ends; null in the row for all later times").shows(|row| row.until.into()),
-    Column::new("recovered", "dead letters that died then and were recovered, except those that maintenance closed without running them")
+    Column::new("until", "end of the period; null in the row for all later times").shows(|row| row.until.into()),
+    Column::new("recovered", "dead letters from this period that were recovered, excluding those that maintenance closed without running them")
         .shows(|row| row.recovered.into()),
-    Column::new("not_recovered", "the other dead letters that died then")
+    Column::new("not_recovered", "all other dead letters from this period")
         .shows(|row| row.not_recovered.into()),
-    Column::new("stuck_streams", "streams that are stuck now, whose head was stored then")
+    Column::new("stuck_streams", "currently stuck streams whose head was stored in this period")
         .shows(|row| row.stuck_streams.into()),
-    Column::new("outbox", "outbox rows that were stored then and are still unprocessed")
+    Column::new("outbox", "outbox rows stored in this period that are still unprocessed")
         .shows(|row| row.outbox.into()),
     Column::new("inbox", "the same for the inbox").shows(|row| row.inbox.into()),
     Column::new("perspective", "the same for projections").shows(|row| row.perspective.into()),
 ];
 
 const ERRORS: &[Field<ErrorGroup>] = &[
-    Column::new("signature", "signature of the error; null where it says nothing")
+    Column::new("signature", "the error signature; null if the error has no usable text")
         .shows(|row| row.signature.clone().into()),
     Column::new("count", "dead letters").shows(|row| row.count.into()),
-    Column::new("needs_you", "how many of them wait for a decision").shows(|row| row.needs_you.into()),
-    Column::new("first_seen", "when the first of them died").shows(|row| row.first_seen.into()),
-    Column::new("last_seen", "when the last of them died").shows(|row| row.last_seen.into()),
-    Column::new("error", "the error's type and message, ids and numbers taken out")
+    Column::new("needs_you", "how many of them need a decision").shows(|row| row.needs_you.into()),
+    Column::new("first_seen", "when the first was dead-lettered").shows(|row| row.first_seen.into()),
+    Column::new("last_seen", "when the latest was dead-lettered").shows(|row| row.last_seen.into()),
+    Column::new("error", "the error type and message, with ids and numbers removed")
         .shows(|row| row.error.clone().into()),
-    Column::new("command", "shows the last of them").shows(|row| row.command.clone().into()),
+    Column::new("command", "the command that shows the latest one").shows(|row| row.command.clone().into()),
 ];
 
 const AFFECTED: &[Field<Affected>] = &[
-    Column::new("tenant", "the tenant of the scope; null where it names none")
+    Column::new("tenant", "the tenant in the message scope; null if there is none")
         .shows(|row| row.tenant.clone().into()),
-    Column::new("customer", "the customer of the scope; null in the row of a whole tenant")
+    Column::new("customer", "the customer in the message scope; null in tenant totals")
         .shows(|row| row.customer.clone().into()),
     Column::new("count", "dead letters").shows(|row| row.count.into()),
     Column::new("not_recovered", "how many of them were not recovered").shows(|row| row.not_recovered.into()),
@@ -87,9 +87,8 @@ const MONEY: &[Field<Sum>] = &[
     Column::new("source", "dead-letters, not-recovered, open-sagas or stuck-sagas; they overlap")
         .shows(|row| row.source.name().into()),
     Column::new("saga", "the kind of saga").shows(|row| row.saga.clone().into()),
-    Column::new("currency", "the currency; null where it is not known")
-        .shows(|row| row.currency.clone().into()),
-    Column::new("amount", "the sum, an exact decimal as text; null where it is not known")
+    Column::new("currency", "the currency; null if unknown").shows(|row| row.currency.clone().into()),
+    Column::new("amount", "the total, as an exact decimal string; null if unknown")
         .shows(|row| row.amount.clone().into()),
     Column::new("counted", "messages or sagas whose amount is in the sum").shows(|row| row.counted.into()),
     Column::new("unknown", "messages or sagas without an amount").shows(|row| row.unknown.into()),
@@ -97,75 +96,80 @@ const MONEY: &[Field<Sum>] = &[
 
 const CHANGES: &[Field<Change>] = &[
     Column::new("operation_id", "the operation").shows(|row| row.operation_id.into()),
-    Column::new("started_at", "when it began").shows(|row| row.started_at.into()),
+    Column::new("started_at", "when it started").shows(|row| row.started_at.into()),
     Column::new("actor", "who did it").shows(|row| row.actor.clone().into()),
     Column::new("action", "what was done").shows(|row| row.action.clone().into()),
     Column::new("state", "its state, as in `audit list`").shows(|row| row.state.clone().into()),
-    Column::new("result", "what became of its items").shows(|row| row.result.clone().into()),
+    Column::new("result", "the results for its items").shows(|row| row.result.clone().into()),
     Column::new("done", "how many items were changed").shows(|row| row.done.into()),
-    Column::new("undone", "how many of them were taken back since; null: none")
+    Column::new("undone", "how many of them have since been undone; null if none")
         .shows(|row| row.undone.into()),
     Column::new("approval_skipped", "whether a required approval was skipped")
         .shows(|row| row.approval_skipped.into()),
-    Column::new("reason", "why").shows(|row| row.reason.clone().into()),
-    Column::new("ticket", "the ticket of the incident").shows(|row| row.ticket.clone().into()),
-    Column::new("command", "shows the operation").shows(|row| row.command.clone().into()),
+    Column::new("reason", "the reason given").shows(|row| row.reason.clone().into()),
+    Column::new("ticket", "the incident ticket").shows(|row| row.ticket.clone().into()),
+    Column::new("command", "the command that shows the operation").shows(|row| row.command.clone().into()),
 ];
 
 const NEEDS: &[Field<Task>] = &[
-    Column::new("check", "the check of `whizbang check` that found it").shows(|row| row.check.into()),
+    Column::new("check", "the `whizbang check` check that found it").shows(|row| row.check.into()),
     Column::new("state", "warning, critical or unknown").shows(|row| row.state.into()),
-    Column::new("text", "what is the matter").shows(|row| row.text.clone().into()),
-    Column::new("command", "what to begin with").shows(|row| row.command.clone().into()),
+    Column::new("text", "description of the problem").shows(|row| row.text.clone().into()),
+    Column::new("command", "the command to run first").shows(|row| row.command.clone().into()),
 ];
 
 const LEFT_OUT: &[Field<Gap>] = &[
     Column::new("part", "dead-letters, stuck-streams, backlog, errors, customers, money, changes or needs")
         .shows(|row| row.part.name().into()),
-    Column::new("failed", "whether reading failed, which makes the exit code 3")
-        .shows(|row| row.failed.into()),
-    Column::new("why", "what is missing, and what helps").shows(|row| row.why.clone().into()),
+    Column::new("failed", "whether reading failed, which sets exit code 3").shows(|row| row.failed.into()),
+    Column::new("the reason given", "what is missing and how to get it").shows(|row| row.why.clone().into()),
 ];
 
 pub static KIND: Kind<Incident> = Kind {
     name: "incident-report",
     version: 1,
-    doc: "What happened in one service between two times; a part that is not known is null",
+    doc: "What happened in one service during a period; unknown parts are null",
     columns: &[
         Column::new("service", "the schema of the service").shows(|row| row.service.clone().into()),
         Column::new("database", "its database").shows(|row| row.database.clone().into()),
-        Column::new("since", "the first moment of the report").shows(|row| row.window.since.into()),
-        Column::new("until", "the first moment after it").shows(|row| row.window.until.into()),
+        Column::new("since", "start of the report period (inclusive)").shows(|row| row.window.since.into()),
+        Column::new("until", "end of the report period (exclusive)").shows(|row| row.window.until.into()),
         Column::new("read_at", "when the database was read").shows(|row| row.read_at.into()),
-        Column::new("dead_letters", "dead letters that died in this time and are still kept")
+        Column::new("dead_letters", "dead letters from this period that are still stored")
             .shows(|row| row.dead_letters().into()),
         Column::new("not_recovered", "how many of them were not recovered")
             .shows(|row| row.deaths.as_ref().map(|deaths| deaths.not_recovered.total()).into()),
-        Column::new("shared_dead_letters", "whether they are those of all services of the database")
-            .shows(|row| row.shared_dead_letters.into()),
-        Column::new("stuck_streams", "streams that are stuck now; there may be more if left_out names them")
-            .shows(|row| row.stuck.as_ref().map(|stuck| stuck.count).into()),
+        Column::new(
+            "shared_dead_letters",
+            "whether the dead letters are shared by all services in the database",
+        )
+        .shows(|row| row.shared_dead_letters.into()),
+        Column::new(
+            "stuck_streams",
+            "currently stuck streams; there may be more if left_out lists this part",
+        )
+        .shows(|row| row.stuck.as_ref().map(|stuck| stuck.count).into()),
         Column::new("backlog", "work rows that are unprocessed now").shows(|row| row.unprocessed().into()),
-        Column::new("error_count", "how many different errors the dead letters have")
+        Column::new("error_count", "number of distinct errors among the dead letters")
             .shows(|row| row.errors.as_ref().map(|errors| errors.among).into()),
-        Column::new("tenant_count", "how many tenants they name")
+        Column::new("tenant_count", "number of tenants with dead letters")
             .shows(|row| row.tenants.as_ref().map(|tenants| tenants.among).into()),
-        Column::new("customer_count", "how many customers they name")
+        Column::new("customer_count", "number of customers with dead letters")
             .shows(|row| row.customers.as_ref().map(|customers| customers.among).into()),
-        Column::nested("timeline", "the numbers of the charts", &TIMELINE).shows(|row| timeline(row).into()),
+        Column::nested("timeline", "the data behind the charts", &TIMELINE).shows(|row| timeline(row).into()),
         Column::nested("errors", "the 20 errors with the most dead letters", &ERRORS)
             .shows(|row| row.errors.as_ref().map(|errors| Rows::of(ERRORS, &errors.rows)).into()),
         Column::nested("tenants", "the 20 tenants with the most dead letters", &AFFECTED)
             .shows(|row| row.tenants.as_ref().map(|tenants| Rows::of(AFFECTED, &tenants.rows)).into()),
         Column::nested("customers", "the 20 customers with the most dead letters", &AFFECTED)
             .shows(|row| row.customers.as_ref().map(|customers| Rows::of(AFFECTED, &customers.rows)).into()),
-        Column::nested("money", "the sums that could be read; left_out names the others", &MONEY)
+        Column::nested("money", "the totals that could be read; left_out lists the others", &MONEY)
             .shows(|row| Rows::of(MONEY, &row.money).into()),
-        Column::nested("changes", "the first 200 recorded changes of this time", &CHANGES)
+        Column::nested("changes", "the first 200 changes in the audit log for this period", &CHANGES)
             .shows(|row| row.changes.as_ref().map(|changes| Rows::of(CHANGES, changes)).into()),
-        Column::nested("needs", "what is left to do now, as in `overview`", &NEEDS)
+        Column::nested("needs", "what currently needs attention, as in `overview`", &NEEDS)
             .shows(|row| row.needs.as_ref().map(|needs| Rows::of(NEEDS, needs)).into()),
-        Column::nested("left_out", "what the report lacks", &LEFT_OUT)
+        Column::nested("left_out", "what is missing from the report", &LEFT_OUT)
             .shows(|row| Rows::of(LEFT_OUT, &row.left_out).into()),
     ],
     id: "service",

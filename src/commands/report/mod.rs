@@ -32,25 +32,25 @@ use money::BodyPath;
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {
-    /// When the incident began, such as `22:00` or `12h`
+    /// Start of the incident, such as `22:00` or `12h`
     #[arg(long, value_name = "TIME", default_value = "24h")]
     since: String,
-    /// When it ended; now, if not given
+    /// End of the incident [default: now]
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// Write the whole report to this new HTML file
+    /// Write the full report to a new HTML file
     #[arg(long, value_name = "FILE")]
     to: Option<PathBuf>,
-    /// Replace the file if it exists
+    /// Overwrite the file if it exists
     #[arg(long, requires = "to")]
     force: bool,
-    /// Sum the money at this place in the dead letters, such as `payload.total.amount`
+    /// Total the amounts at this path in the dead letters, such as `payload.total.amount`
     #[arg(long, value_name = "PATH", value_parser = BodyPath::parse)]
     amount: Option<BodyPath>,
-    /// Where its currency is, such as `payload.total.currency`
+    /// Path to the currency, such as `payload.total.currency`
     #[arg(long, value_name = "PATH", value_parser = BodyPath::parse, requires = "amount")]
     currency: Option<BodyPath>,
-    /// Stop each scan after this long, and say what was left out; 2s, if not given
+    /// Timeout for each scan; the report notes what was omitted [default: 2s]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     within: Option<Duration>,
 }
@@ -80,7 +80,7 @@ impl Report {
         }
         let missing = fleet
             .failures()
-            .map(|(profile, error)| format!("{profile} did not answer: {}", error.with_causes()));
+            .map(|(profile, error)| format!("{profile} did not respond: {}", error.with_causes()));
         let missing: Vec<String> = missing.map(|text| Redactor::default().redact_text(&text)).collect();
         self.print(fleet.console, &incidents, &missing)
     }
@@ -104,13 +104,18 @@ impl Report {
         let mut status = ExitStatus::Ok;
         for incident in incidents {
             for gap in incident.failures() {
-                console.warn(&format!("{}: left out of {}: {}", incident.name(), gap.part.name(), gap.why));
+                console.warn(&format!(
+                    "{}: incomplete section ({}): {}",
+                    incident.name(),
+                    gap.part.name(),
+                    gap.why
+                ));
                 status = ExitStatus::Partial;
             }
         }
         match &self.to {
             Some(path) => console.note(&format!("report written to {}", path.display())),
-            None if short => console.note("for the whole report with charts, add --to incident.html"),
+            None if short => console.note("add --to incident.html for the full report with charts"),
             None => {}
         }
         Ok(status)

@@ -13,10 +13,10 @@ use crate::settings::Settings;
 use crate::store::ReadTx;
 use crate::store::service::{incident, sagas};
 
-const NO_PATH: &str = "The money in dead letters is not known. Say where it is in the messages, as in \
-    `--amount payload.total.amount --currency payload.total.currency`.";
-const NO_SAGAS: &str = "The money in sagas is not known. Configure a `[saga.NAME]` whose query has the columns \
-    `amount` and `currency`.";
+const NO_PATH: &str = "The amount in dead letters is unknown. Specify its path in the message body, for example \
+                       `--amount payload.total.amount --currency payload.total.currency`.";
+const NO_SAGAS: &str = "The amount in sagas is unknown. Configure a `[saga.NAME]` whose query returns `amount` and \
+                        `currency` columns.";
 
 /// A place in the body of a message, as the keys that lead there from the envelope of its dead letter.
 #[derive(Clone, Debug)]
@@ -26,7 +26,7 @@ impl BodyPath {
     /// Parses a path that is written as for `--where`.
     pub fn parse(text: &str) -> std::result::Result<Self, String> {
         let clause = format!("{text}=").parse::<WhereClause>().ok().filter(|clause| clause.value.is_empty());
-        let mut path = clause.ok_or("write keys with dots between them, as in `payload.total.amount`")?.path;
+        let mut path = clause.ok_or("expected keys separated by dots, such as `payload.total.amount`")?.path;
         match path[0].as_str() {
             "payload" => path[0] = "p".to_owned(),
             "body" => drop(path.remove(0)),
@@ -48,9 +48,9 @@ pub(super) async fn in_bodies(
     };
     let (window, amount, currency) = (reader.window, amount.0.clone(), currency.map(|path| path.0.clone()));
     let sum = async move |tx: &mut ReadTx<'_>| incident::money(tx, window, amount, currency).await;
-    let rows = reader.read(Part::Money, "the money in dead letters", sum).await.unwrap_or_default();
+    let rows = reader.read(Part::Money, "the amounts in dead letters", sum).await.unwrap_or_default();
     if !rows.is_empty() && rows.iter().all(|row| row.counted == 0) {
-        reader.left_out(Part::Money, "No dead letter has a number at the path of `--amount`.");
+        reader.left_out(Part::Money, "No dead letter has a number at the `--amount` path.");
     }
     let sums = rows.into_iter().map(|row| Sum {
         source: if row.not_recovered { Source::NotRecovered } else { Source::DeadLetters },
@@ -85,23 +85,23 @@ pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summe
     for mut definition in definitions {
         definition.timeout = definition.timeout.map(|own| own.min(reader.within()));
         let name = &definition.name;
-        let what = format!("the sagas of {name}");
+        let what = format!("the {name} sagas");
         let found =
             reader.read(Part::Money, &what, async |tx| of_kind(tx, &definition, until, summed).await).await;
         let Some((found, unknown, repeated)) = found else { continue };
         if repeated > 0 {
             reader.left_out(
                 Part::Money,
-                format!("The sums of an earlier service already have {repeated} of {what}."),
+                format!("An earlier service's totals already include {repeated} of {what}."),
             );
         }
         if !found.is_empty() && found.iter().all(|sum| sum.counted == 0) {
-            reader.left_out(Part::Money, format!("The query of `[saga.{name}]` gives no `amount`."));
+            reader.left_out(Part::Money, format!("The `[saga.{name}]` query returns no `amount`."));
         }
         if unknown > 0 {
             reader.left_out(
                 Part::Money,
-                format!("{unknown} of {what} are left out: it is not known whether they have ended."),
+                format!("Excluded {unknown} of {what} because their status is unknown."),
             );
         }
         sums.extend(found);

@@ -5,7 +5,7 @@ use super::incident::{Incident, Part, Source, Sum};
 use crate::domain::tools::text::escape_terminal;
 use crate::view::{short_error, wrap};
 
-pub(super) const NOT_KNOWN: &str = "not known";
+pub(super) const UNKNOWN: &str = "unknown";
 
 pub(super) struct Figure {
     pub label: &'static str,
@@ -31,13 +31,21 @@ pub(super) fn counted(count: i64, one: &str, many: &str) -> String {
 /// Says whether anything is left to do, as a state of `check` (such as `warning`) and as a sentence.
 pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
     match incident.needs.as_deref() {
-        Some([]) if !incident.lacks(Part::Needs) => ("ok", "The checks find nothing left to do.".to_owned()),
-        None | Some([]) => ("unknown", "It is not known whether something is left to do.".to_owned()),
+        Some([]) if !incident.lacks(Part::Needs) => {
+            ("ok", "The checks found nothing that needs attention.".to_owned())
+        }
+        None | Some([]) => ("unknown", "Can't tell whether anything needs attention.".to_owned()),
         Some(tasks) => {
             let state =
                 if tasks.iter().any(|task| task.state == "critical") { "critical" } else { "warning" };
             let least = if incident.lacks(Part::Needs) { "At least " } else { "" };
-            (state, format!("{least}{} left to do.", counted(tasks.len() as i64, "thing is", "things are")))
+            (
+                state,
+                format!(
+                    "{least}{} attention.",
+                    counted(tasks.len() as i64, "problem needs", "problems need")
+                ),
+            )
         }
     }
 }
@@ -45,10 +53,10 @@ pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
 pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
     let figure = |label: &'static str, part: Part, count: Option<i64>, detail: Option<String>| {
         let more = if incident.lacks(part) { "+" } else { "" };
-        let value = count.map_or_else(|| NOT_KNOWN.to_owned(), |count| grouped(count) + more);
+        let value = count.map_or_else(|| UNKNOWN.to_owned(), |count| grouped(count) + more);
         Figure { label, value, detail: detail.filter(|_| count > Some(0)).unwrap_or_default() }
     };
-    let older = |count: i64| format!("{} from before this time", grouped(count));
+    let older = |count: i64| format!("{} from before this period", grouped(count));
     let left = incident
         .deaths
         .as_ref()
@@ -64,7 +72,7 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
     let before = older(incident.backlog.iter().map(|(_, series)| series.before).sum());
     [
         figure("Dead letters", Part::DeadLetters, incident.dead_letters(), left),
-        figure("Different errors", Part::Errors, incident.errors.as_ref().map(|errors| errors.among), None),
+        figure("Distinct errors", Part::Errors, incident.errors.as_ref().map(|errors| errors.among), None),
         figure("Tenants affected", Part::Customers, tenants.map(|tenants| tenants.among), customers),
         figure(
             "Stuck streams now",
@@ -98,7 +106,7 @@ pub(super) fn facts(incident: &Incident) -> Vec<(&'static str, String)> {
         facts.push((label, format!("{} in {}{more}", amounts.join(" + "), source(&sums[0]))));
     }
     if known.is_empty() && incident.lacks(Part::Money) {
-        facts.push(("Money", NOT_KNOWN.to_owned()));
+        facts.push(("Money", UNKNOWN.to_owned()));
     }
     facts
 }
@@ -111,18 +119,18 @@ pub(super) fn source(sum: &Sum) -> String {
     let saga = sum.saga.as_deref().unwrap_or_default();
     match sum.source {
         Source::DeadLetters => "dead letters".to_owned(),
-        Source::NotRecovered => "dead letters that were not recovered".to_owned(),
-        Source::OpenSagas => format!("{saga} sagas that have not ended"),
-        Source::StuckSagas => format!("{saga} sagas that are stuck"),
+        Source::NotRecovered => "unrecovered dead letters".to_owned(),
+        Source::OpenSagas => format!("unfinished {saga} sagas"),
+        Source::StuckSagas => format!("stuck {saga} sagas"),
     }
 }
 
 pub(super) fn amount(sum: &Sum) -> String {
     match (&sum.amount, &sum.currency) {
         (Some(amount), Some(currency)) => format!("{} {currency}", grouped(amount)),
-        (Some(amount), None) => format!("{} (currency {NOT_KNOWN})", grouped(amount)),
-        (None, Some(currency)) => format!("{NOT_KNOWN} ({currency})"),
-        (None, None) => NOT_KNOWN.to_owned(),
+        (Some(amount), None) => format!("{} (currency {UNKNOWN})", grouped(amount)),
+        (None, Some(currency)) => format!("{UNKNOWN} ({currency})"),
+        (None, None) => UNKNOWN.to_owned(),
     }
 }
 

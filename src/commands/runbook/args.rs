@@ -15,6 +15,7 @@ use crate::domain::runbook::Runbook;
 use crate::domain::shell::quote_argument;
 use crate::domain::tools::duration;
 use crate::domain::tools::text::contains_control;
+use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::{Env, PARENT_OPERATION, PARENT_SERVER, configured_redactor};
 use crate::ui::Console;
@@ -22,28 +23,28 @@ use crate::ui::Console;
 #[derive(Args, Clone, Debug)]
 #[command(after_long_help = concat!(include_str!("format.txt"), include_str!("example.toml")))]
 pub struct RunbookArgs {
-    /// The file with the steps
+    /// Runbook file
     #[arg(value_name = "FILE", required_unless_present = "example")]
     file: Option<PathBuf>,
-    /// Print a file that works, to begin with
+    /// Print a working example runbook
     #[arg(long, exclusive = true)]
     example: bool,
-    /// Only check whether the file is right, and say what it would run
+    /// Validate the file and list its steps without running them
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     check: bool,
     #[command(flatten)]
     alone: AloneFlags,
-    /// Why the changes are made, for the record [default: what the file says] [env: WHIZBANG_REASON]
+    /// Reason for the changes, for the audit log [default: from the file] [env: WHIZBANG_REASON]
     // The id differs from that of a change's `--reason`, which is required. This one may come from the file.
     #[arg(long = "reason", id = "runbook_reason", value_name = "TEXT", help_heading = "Change")]
     reason: Option<String>,
-    /// Ticket of the changes [default: what the file says] [env: WHIZBANG_TICKET]
+    /// Ticket for the changes [default: from the file] [env: WHIZBANG_TICKET]
     #[arg(long, value_name = "TEXT", help_heading = "Change")]
     ticket: Option<String>,
-    /// Change nothing: run the steps that read, and show what the others would change
+    /// Run the read-only steps and preview the others without changing anything
     #[arg(long, help_heading = "Change")]
     dry_run: bool,
-    /// Make the changes without asking, even if the file does not say so
+    /// Skip confirmation prompts, even if the file doesn't set `yes = true`
     #[arg(long, help_heading = "Change")]
     yes: bool,
 }
@@ -67,7 +68,7 @@ impl RunbookArgs {
             return Ok(None);
         }
         let book = file::read(self.file(), program)?;
-        console.note(&format!("runbook {} is right: {} steps", book.name, book.steps.len()));
+        console.note(&format!("runbook {} is valid: {}", book.name, counted(book.steps.len(), "step", "steps")));
         let Some(redactor) = configured_redactor(env) else {
             console.warn(
                 "the steps are not shown, because the configuration that says what to redact is invalid",
@@ -79,7 +80,7 @@ impl RunbookArgs {
                 redact_argv(&step.run, &redactor).iter().map(|word| quote_argument(word)).collect();
             console.note(&format!("  {number}. {}: whizbang {}", step.name, words.join(" ")));
         }
-        console.note("`--dry-run` instead of `--check` shows what it would change now");
+        console.note("use `--dry-run` instead of `--check` to preview its changes");
         Ok(Some(ExitStatus::Ok))
     }
 
@@ -91,7 +92,9 @@ impl RunbookArgs {
     pub async fn run(self, context: &mut Context<'_>, program: clap::Command) -> Result<ExitStatus> {
         let book = file::read(self.file(), program)?;
         if context.globals.connection.all_schemas || context.globals.connection.schemas.len() > 1 {
-            return Err(Error::usage("a runbook is about one service").hint("give one `--schema`"));
+            return Err(
+                Error::usage("a runbook can only run against one service").hint("pass a single `--schema`")
+            );
         }
         let book = self.with_reason_and_ticket(book, context)?;
         let Some(_lock) = self.alone.lock(context, &[format!("runbook:{}", book.name)]).await? else {
@@ -111,7 +114,7 @@ impl RunbookArgs {
         book.ticket = of(&self.ticket, book.ticket, settings.ticket.as_ref().map(|ticket| &ticket.value));
         for (name, text) in [("reason", &book.reason), ("ticket", &book.ticket)] {
             if text.as_deref().is_some_and(|text| text.trim().is_empty() || contains_control(text)) {
-                return Err(Error::usage(format!("the {name} is empty or has control characters")));
+                return Err(Error::usage(format!("the {name} is empty or contains control characters")));
             }
         }
         Ok(book)

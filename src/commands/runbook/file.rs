@@ -104,7 +104,7 @@ fn comparison<E: serde::de::Error>(value: &toml::Value) -> std::result::Result<C
     match value {
         toml::Value::Integer(number) => Ok(Comparison::equal_to(*number)),
         toml::Value::String(text) => text.parse().map_err(E::custom),
-        _ => Err(E::custom("a comparison is a whole number, or a text such as \">0\"")),
+        _ => Err(E::custom("expected an integer or a comparison such as \">0\"")),
     }
 }
 
@@ -131,12 +131,12 @@ struct Mistake {
 pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
     let shown = path.display();
     let text = read_file(path, SETTINGS_BYTES)
-        .map_err(|cause| Error::config(format!("cannot read the runbook {shown}")).because(cause))?;
+        .map_err(|cause| Error::config(format!("could not read runbook {shown}")).because(cause))?;
     let line_of = |at: usize| text[..at].matches('\n').count() + 1;
     let file: RunbookFile = toml::from_str(&text).map_err(|cause| {
         let line = line_of(cause.span().map_or(0, |span| span.start));
         let written = text.lines().nth(line - 1).unwrap_or_default();
-        Error::config(format!("the runbook {shown} is wrong in line {line}: {}", abbreviate(cause.message())))
+        Error::config(format!("invalid runbook {shown}, line {line}: {}", abbreviate(cause.message())))
             .hint(abbreviate(&suggest_fix(written)))
     })?;
     let stem = || path.file_stem().map(|stem| stem.to_string_lossy().into_owned()).unwrap_or_default();
@@ -145,11 +145,9 @@ pub fn read(path: &Path, program: clap::Command) -> Result<Runbook> {
             .iter()
             .take(REPORTED_MISTAKES)
             .map(|Mistake { at, what }| format!("line {}: {}", line_of(*at), abbreviate(what)));
-        let first = Error::config(format!(
-            "the runbook {shown} is wrong in {}",
-            descriptions.next().unwrap_or_default()
-        ));
-        descriptions.fold(first, |error, more| error.hint(format!("it is wrong in {more}, too")))
+        let first =
+            Error::config(format!("invalid runbook {shown}, {}", descriptions.next().unwrap_or_default()));
+        descriptions.fold(first, |error, more| error.hint(format!("also {more}")))
     })
 }
 
@@ -159,14 +157,14 @@ fn suggest_fix(line: &str) -> String {
     if let Some(toml::Value::String(words)) =
         line.parse::<toml::Table>().ok().and_then(|mut table| table.remove("run"))
     {
-        return format!("write each word by itself: {}", array(words.split_whitespace()));
+        return format!("use an array of arguments: {}", array(words.split_whitespace()));
     }
     let known = FORMAT.lines().map(str::trim).find(|form| form.split('=').next().map(str::trim) == Some(key));
     match known.and_then(|form| form.split_once("  ")).filter(|_| line.contains('=')) {
         Some((form, meaning)) => format!("write it as {form} ({})", meaning.trim()),
-        None if key.starts_with('[') => "each step begins with a line [[step]]".to_owned(),
+        None if key.starts_with('[') => "start each step with a [[step]] line".to_owned(),
         None => format!(
-            "see the format with {}, or begin with {}",
+            "see {} for the format, or start from {}",
             command!("help runbook"),
             command!("runbook --example")
         ),
@@ -190,11 +188,12 @@ fn runbook(
         [("name", Some(&name)), ("reason", file.reason.as_ref()), ("ticket", file.ticket.as_ref())]
     {
         if text.is_some_and(|text| text.trim().is_empty() || contains_control(text)) {
-            wrong.push(Mistake { at: 0, what: format!("its {what} is empty or has control characters") });
+            wrong
+                .push(Mistake { at: 0, what: format!("the {what} is empty or contains control characters") });
         }
     }
     if file.step.is_empty() {
-        wrong.push(Mistake { at: 0, what: "it has no [[step]]".to_owned() });
+        wrong.push(Mistake { at: 0, what: "the file has no [[step]]".to_owned() });
     }
     let mut steps: Vec<Step> = Vec::with_capacity(file.step.len());
     for step in file.step {
@@ -202,16 +201,16 @@ fn runbook(
         let (name, run) = (step.name.into_inner(), step.run.into_inner());
         let before: Vec<&str> = steps.iter().map(|step| step.name.as_str()).collect();
         if name.trim().is_empty() || contains_control(&name) {
-            let what = "a step has an empty name, or one with control characters".to_owned();
+            let what = "a step has an empty name or a name with control characters".to_owned();
             wrong.push(Mistake { at: named_at, what });
         } else if before.contains(&name.as_str()) {
-            wrong.push(Mistake { at: named_at, what: format!("two steps have the name `{name}`") });
+            wrong.push(Mistake { at: named_at, what: format!("duplicate step name `{name}`") });
         }
         let unknown = step.when.0.iter().filter(|condition| !before.contains(&condition.step.as_str()));
         wrong.extend(unknown.map(|condition| Mistake {
             at: named_at,
             what: format!(
-                "step `{name}` has a condition on `{}`, which is no step before it",
+                "step `{name}` has a condition on `{}`, which is not an earlier step",
                 condition.step
             ),
         }));
@@ -252,10 +251,10 @@ fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result
     match run {
         [name, rest @ ..] if name == "whizbang" => {
             let words = rest.iter().map(String::as_str);
-            return Err(format!("names `whizbang`, which is left out: {}", array(words)));
+            return Err(format!("must not start with `whizbang`: {}", array(words)));
         }
         [line] if line.contains(' ') => {
-            return Err(format!("has a whole line as one word: {}", array(line.split_whitespace())));
+            return Err(format!("must list each argument separately: {}", array(line.split_whitespace())));
         }
         _ => {}
     }
@@ -265,12 +264,12 @@ fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result
         let line = text.lines().find(|line| !line.trim().is_empty()).unwrap_or_default();
         let tip = text.lines().find_map(|line| line.trim().strip_prefix("tip: "));
         let tip = tip.map(|tip| format!(" ({tip})")).unwrap_or_default();
-        format!("is no command line: {}{tip}", line.strip_prefix("error: ").unwrap_or(line))
+        format!("has an invalid command: {}{tip}", line.strip_prefix("error: ").unwrap_or(line))
     })?;
     match matches.subcommand_name() {
-        None => return Err("is no command line: it names no command".to_owned()),
+        None => return Err("has an invalid command: no subcommand was given".to_owned()),
         Some(name) if FORBIDDEN_COMMANDS.contains(&name) => {
-            return Err(format!("runs `{name}`, which no step can"));
+            return Err(format!("runs `{name}`, which is not allowed in a runbook"));
         }
         Some(_) => {}
     }
@@ -284,15 +283,17 @@ fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result
         || connection.actor.is_some();
     if elsewhere {
         return Err(
-            "says which database, service or actor is meant: give that to the runbook, for all of its steps"
-                .to_owned(),
+            "sets a database, service or actor; pass that to the runbook instead, for all steps".to_owned()
         );
     }
     if globals.output.quick {
-        return Err("has --quick, but later steps must not decide by a part of the rows".to_owned());
+        return Err("can't use --quick, because later steps must not depend on partial results".to_owned());
     }
     if globals.output.format != Format::Table {
-        return Err("chooses a format: a runbook reads JSON, or with `output = \"text\"` what the command prints by itself".to_owned());
+        return Err(
+            "can't set an output format; runbooks read JSON, or the default output with `output = \"text\"`"
+                .to_owned(),
+        );
     }
     let (path, arguments) = innermost_command(&matches);
     let flag = |id| arguments.try_get_one::<bool>(id).ok().flatten().copied();
@@ -353,29 +354,35 @@ mod tests {
             (String::new(), "has no [[step]]"),
             (step("color = 1\n"), "unknown field `color`"),
             (step("timeout = \"soon\"\n"), "duration"),
-            (step("when = { step = \"z\" }\n"), "no step before it"),
-            (step("when = { step = \"a\" }\n"), "no step before it"),
+            (step("when = { step = \"z\" }\n"), "not an earlier step"),
+            (step("when = { step = \"a\" }\n"), "not an earlier step"),
             (step("when = { step = \"a\", rows = \"many\" }\n"), "invalid comparison"),
             (step("allow = 300\n"), "300"),
             (step("output = \"xml\"\n"), "xml"),
-            (step("") + &step(""), "two steps have the name `a`"),
+            (step("") + &step(""), "duplicate step name `a`"),
             ("[[step]]\nname = \" \"\nrun = [\"overview\"]\n".to_owned(), "empty name"),
-            ("[[step]]\nname = \"a\"\nrun = [\"overviev\"]\n".to_owned(), "no command line"),
-            ("[[step]]\nname = \"a\"\nrun = []\n".to_owned(), "no command line"),
+            ("[[step]]\nname = \"a\"\nrun = [\"overviev\"]\n".to_owned(), "invalid command"),
+            ("[[step]]\nname = \"a\"\nrun = []\n".to_owned(), "invalid command"),
             ("[[step]]\nname = \"a\"\nrun = [\"dlq list\"]\n".to_owned(), "run = [\"dlq\", \"list\"]"),
             ("[[step]]\nname = \"a\"\nrun = [\"whizbang\", \"find\"]\n".to_owned(), "run = [\"find\"]"),
-            ("[[step]]\nname = \"a\"\nrun = [\"overview\", \"--help\"]\n".to_owned(), "no command line"),
-            ("[[step]]\nname = \"a\"\nrun = [\"runbook\", \"x\"]\n".to_owned(), "which no step can"),
-            ("[[step]]\nname = \"a\"\nrun = [\"-q\", \"runbook\", \"x\"]\n".to_owned(), "which no step can"),
+            ("[[step]]\nname = \"a\"\nrun = [\"overview\", \"--help\"]\n".to_owned(), "invalid command"),
+            (
+                "[[step]]\nname = \"a\"\nrun = [\"runbook\", \"x\"]\n".to_owned(),
+                "which is not allowed in a runbook",
+            ),
+            (
+                "[[step]]\nname = \"a\"\nrun = [\"-q\", \"runbook\", \"x\"]\n".to_owned(),
+                "which is not allowed in a runbook",
+            ),
             (
                 "[[step]]\nname = \"a\"\nrun = [\"overview\", \"--profile\", \"p\"]\n".to_owned(),
-                "give that to the runbook",
+                "pass that to the runbook",
             ),
             (
                 "[[step]]\nname = \"a\"\nrun = [\"overview\", \"-o\", \"csv\"]\n".to_owned(),
-                "chooses a format",
+                "can't set an output format",
             ),
-            (format!("reason = \" \"\n{}", step("")), "its reason is empty"),
+            (format!("reason = \" \"\n{}", step("")), "the reason is empty"),
         ] {
             let found = read_text(&text).map(drop).unwrap_err();
             assert!(found.contains(wrong), "{text}\n{found}");

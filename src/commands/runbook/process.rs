@@ -35,8 +35,9 @@ pub struct Launcher {
 
 impl Launcher {
     pub fn new(flags: Vec<&'static str>, environment: Vec<(OsString, OsString)>) -> Result<Self> {
-        let program = std::env::current_exe()
-            .map_err(|cause| Error::new(ExitStatus::Failed, "cannot find this program").because(cause))?;
+        let program = std::env::current_exe().map_err(|cause| {
+            Error::new(ExitStatus::Failed, "could not locate the whizbang executable").because(cause)
+        })?;
         Ok(Self { program, flags, environment })
     }
 
@@ -57,7 +58,7 @@ impl Launcher {
         // Standard input is not passed on, because it is unclear which step should get it.
         command.stdin(Stdio::null()).stdout(Stdio::piped());
         let cannot = |cause: std::io::Error| {
-            Error::new(ExitStatus::Failed, format!("cannot run step `{}`", step.name)).because(cause)
+            Error::new(ExitStatus::Failed, format!("could not run step `{}`", step.name)).because(cause)
         };
         let mut running = RunningStep(command.spawn().map_err(cannot)?);
         let ended = async {
@@ -76,7 +77,7 @@ impl Launcher {
         };
         let Ok(ended) = ended else {
             let ran = StepOutput { exit: ExitStatus::Timeout as u8, ..StepOutput::default() };
-            return Ok((ran, Some("it did not stop when its time was over".to_owned())));
+            return Ok((ran, Some("the step timed out and did not stop".to_owned())));
         };
         let (status, printed) = ended.map_err(cannot)?;
         // A process killed by a signal has no exit code.

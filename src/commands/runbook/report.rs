@@ -41,24 +41,24 @@ impl Line {
 pub static KIND: Kind<Line> = Kind {
     name: "runbook",
     version: 1,
-    doc: "One step of a runbook, with what became of it",
+    doc: "One runbook step and its result",
     columns: &[
         Column::new("step", "its name").shows(|step| step.name.clone().into()),
         Column::new(
             "result",
-            "done, skipped (a condition does not hold), failed, or not-run (an earlier one failed)",
+            "done, skipped (a condition was not met), failed, or not-run (an earlier step failed)",
         )
         .shows(|step| step.result.name().into()),
-        Column::new("exit_code", "of its command; null where that was not run")
+        Column::new("exit_code", "the command's exit code; null if it did not run")
             .right()
             .shows(|step| step.ran.as_ref().map(|ran| i32::from(ran.exit)).into()),
         Column::new("duration", "how long it ran").spare().shows(|step| step.duration().into()),
-        Column::new("rows", "rows of its report; null where it made none")
+        Column::new("rows", "number of rows in its report; null if there was no report")
             .right()
             .shows(|step| step.ran.as_ref().and_then(|ran| ran.rows).into()),
-        Column::new("command", "what it runs").spare().shows(|step| step.command.clone().into()),
+        Column::new("command", "the command it runs").spare().shows(|step| step.command.clone().into()),
         Column::new("summary", "the summary of its report").wide().shows(|step| step.summary().into()),
-        Column::new("message", "why it was not done, or what it printed that is no report")
+        Column::new("message", "why it was skipped or failed, or its output if that is not a report")
             .whole()
             .shows(|step| step.message.clone().into()),
     ],
@@ -66,15 +66,12 @@ pub static KIND: Kind<Line> = Kind {
     shape: Shape::List,
     summary: &[
         ("runbook", "its name"),
-        ("dry_run", "whether its changes were only shown"),
-        (
-            "operation_id",
-            "the operation of which those of its steps are parts; null where it changes nothing",
-        ),
-        ("exit_code", "the worst of its steps"),
+        ("dry_run", "whether changes were only previewed"),
+        ("operation_id", "the parent of the steps' operations; null if the runbook changes nothing"),
+        ("exit_code", "the worst exit code of its steps"),
         ("matched", "all steps"),
         ("done", "steps that ran"),
-        ("skipped", "steps of which a condition did not hold"),
+        ("skipped", "steps whose condition was not met"),
         ("failed", "steps that failed"),
         ("pending", "steps that were not run, because an earlier one failed"),
     ],

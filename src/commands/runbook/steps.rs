@@ -18,10 +18,9 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::Request;
 use crate::view::Summary;
 
-const SKIPPED: &str =
-    "It skipped messages, which ends the runbook. To go on, add this line to the step: allow_skipped = true";
+const SKIPPED: &str = "The step skipped messages, which stops the runbook. To continue instead, add this to the step: allow_skipped = true";
 
-const FOUND: &str = "It found something, and its --fail-if-found or --fail-if-new makes that a failure";
+const FOUND: &str = "The step failed because --fail-if-found or --fail-if-new found a match";
 
 pub struct Steps<'b> {
     pub book: &'b Runbook,
@@ -72,8 +71,8 @@ impl Steps<'_> {
 
     fn request(&self, context: &Context<'_>) -> Result<Request> {
         let Some(reason) = self.book.reason.clone() else {
-            return Err(Error::usage("the runbook makes changes, and a change needs a reason")
-                .hint("give it in the file, with `--reason TEXT` or WHIZBANG_REASON"));
+            return Err(Error::usage("the runbook makes changes, so it needs a reason")
+                .hint("set `reason` in the file, pass `--reason TEXT`, or set WHIZBANG_REASON"));
         };
         let steps: Vec<Value> = self
             .book
@@ -114,12 +113,12 @@ impl Steps<'_> {
                 false => condition.clone(),
             };
             if effective != *condition {
-                as_if = Some(format!("shown as if its condition on `{}` held", condition.step));
+                as_if = Some(format!("previewed as if its condition on `{}` were met", condition.step));
             }
             match effective.holds(ran.get(condition.step.as_str()).copied()) {
                 Ok(true) => {}
                 Ok(false) => {
-                    let why = format!("its condition on `{}` does not hold", condition.step);
+                    let why = format!("its condition on `{}` was not met", condition.step);
                     return (self.line(step, StepResult::Skipped, None, Some(why)), ExitStatus::Ok);
                 }
                 Err(unknown) => {

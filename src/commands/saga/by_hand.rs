@@ -29,15 +29,15 @@ const BY_HAND: &str = "by-hand";
 
 #[derive(Args, Clone, Debug)]
 pub struct ByHand {
-    /// The saga
+    /// Saga id
     #[arg(value_name = "ID")]
     id: String,
     #[command(flatten)]
     sagas: SagaFlags,
-    /// The invariant that this repairs [default: the one of its open repair or finding, or past-deadline]
+    /// Invariant to record the repair under [default: from the saga's open repair or finding, or past-deadline]
     #[arg(long, value_name = "NAME")]
     invariant: Option<String>,
-    /// Repeat a repair that was tried before
+    /// Repeat a repair that was already attempted
     #[arg(long)]
     again: bool,
     #[command(flatten)]
@@ -56,7 +56,7 @@ impl ByHand {
         let starts_program =
             definition.probes.iter().any(|probe| matches!(probe.call.what, Callee::Command(_)));
         if starts_program && context.fleet_member().is_some() {
-            context.console.note("the saga is here, but the repair was not checked: a probe is a program, and --fleet does not start it");
+            context.console.note("the saga was found, but the repair was not checked because --fleet doesn't run external probe commands");
             return Ok(Previewed::ready(1).into());
         }
         let ids = [saga.saga_id.clone()];
@@ -135,8 +135,9 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
     let RepairOptions { saga: name, saga_id, invariant, repair, version, again, .. } =
         recorded::options(&request.parameters)?;
     let (name, saga_id, invariant) = (name.as_str(), saga_id.as_str(), invariant.as_str());
-    let repair = Repair::named(&repair)
-        .ok_or_else(|| Error::schema(format!("this program does not know the repair '{repair}'")))?;
+    let repair = Repair::named(&repair).ok_or_else(|| {
+        Error::schema(format!("this version of whizbang doesn't support the repair '{repair}'"))
+    })?;
     let definitions = SagaFlags::from(name).definitions(context)?;
     let (mut found, ..) = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
     let Some(SagaWithDefinition { definition, mut saga }) = found.pop() else {
@@ -218,9 +219,9 @@ fn effect(task: &Task<'_>, pending: usize, replies: &[ParticipantAnswer]) -> Str
         replies.iter().map(|reply| format!("{} {}", reply.probe, reply.answer)).collect();
     let held = match pending {
         0 => String::new(),
-        1 => "; before that, 1 message of it is held".to_owned(),
-        count => format!("; before that, {count} messages of it are held"),
+        1 => "; 1 of its messages will be held first".to_owned(),
+        count => format!("; {count} of its messages will be held first"),
     };
     let (repair, saga, invariant) = (task.repair, &task.definition.name, task.invariant);
-    format!("{repair} {saga} for {invariant}; now {}{held}", answers.join(", "))
+    format!("{repair} {saga} for {invariant}; currently {}{held}", answers.join(", "))
 }

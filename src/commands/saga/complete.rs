@@ -1,4 +1,4 @@
-//! `whizbang saga complete`: marks a saga as completed once every effect is proved. A second person must approve.
+//! `whizbang saga complete`: marks a saga as completed once every effect is proved. It needs approval.
 
 use clap::Args;
 

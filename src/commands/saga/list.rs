@@ -9,6 +9,7 @@ use super::sources::{self, SagaFlags};
 use crate::commands::listing::PageFlags;
 use crate::context::Context;
 use crate::domain::saga::{Definition, Saga, Standing};
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::moment::bound;
 use crate::view::{Cell, Column, Field, Kind, Shape, Summary};
@@ -17,13 +18,13 @@ use crate::view::{Cell, Column, Field, Kind, Shape, Summary};
 pub struct List {
     #[command(flatten)]
     sagas: SagaFlags,
-    /// Only sagas that began since this time, such as `12h`
+    /// Only sagas started after this time, such as `12h`
     #[arg(long, alias = "newer-than", value_name = "TIME|DURATION")]
     since: Option<String>,
-    /// Only sagas that began before this time
+    /// Only sagas started before this time
     #[arg(long, alias = "older-than", value_name = "TIME|DURATION")]
     until: Option<String>,
-    /// Only sagas in this state, in the service's words, such as `PAYING`
+    /// Only sagas in this state, as named by the service, such as `PAYING`
     #[arg(long = "state", value_name = "NAME")]
     states: Vec<String>,
     /// Only sagas with this standing, which the configuration derives from the state
@@ -65,7 +66,7 @@ impl List {
         if undated > 0 {
             context
                 .console
-                .note(&format!("{undated} more sagas are left out, for it is not known when they began"));
+                .note(&format!("excluded {} with an unknown start time", counted(undated, "saga", "sagas")));
         }
         Ok(if status == ExitStatus::Ok { self.page.status(context, count) } else { status })
     }
@@ -105,33 +106,33 @@ pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
         Column::new("saga", "the kind of saga: NAME of [saga.NAME] in the configuration")
             .shows(|row| row.kind.clone().into()),
         Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
-        Column::new("state", "its state, in the service's words").shows(|row| row.saga.state.clone().into()),
+        Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),
         Column::new(
             "standing",
-            "what the configuration derives from the state: running, compensating, compensation-failed, succeeded, failed, ended (whether well is not known), unknown",
+            "derived from the state by the configuration: running, compensating, compensation-failed, succeeded, failed, ended (outcome unknown) or unknown",
         )
         .spare().shows(|row| row.standing.name().into()),
-        Column::new("progress", "how far it has come, as the query says").spare()
+        Column::new("progress", "its progress, as returned by the query").spare()
             .shows(|row| row.saga.progress.clone().into()),
-        Column::new("started_at", "when it began").spare_last().shows(|row| row.saga.started_at.into()),
+        Column::new("started_at", "when it started").spare_last().shows(|row| row.saga.started_at.into()),
         Column::new("updated_at", "when it last changed").spare().shows(|row| row.saga.updated_at.into()),
-        Column::new("deadline", "when it has to end").ahead().spare().shows(|row| row.saga.deadline.into()),
-        Column::new("amount", "money at risk until it ends; an exact decimal as text").right().spare_last()
+        Column::new("deadline", "when it must finish").ahead().spare().shows(|row| row.saga.deadline.into()),
+        Column::new("amount", "money at risk until it ends, as an exact decimal string").right().spare_last()
             .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
         Column::new("currency", "the currency of the amount").spare()
             .shows(|row| row.saga.currency.clone().into()),
-        Column::new("version", "the version that its next writer has to know").wide()
+        Column::new("version", "the version that the next update must match").wide()
             .shows(|row| row.saga.version.clone().into()),
-        Column::new("odd", "values of its row that cannot be read").shows(|row| odd_cell(&row.saga)),
+        Column::new("odd", "values in its row that could not be read").shows(|row| odd_cell(&row.saga)),
     ]
 }
 
 pub static KIND: Kind<SagaRow<()>> = Kind {
     name: "sagas",
     version: 1,
-    doc: "One saga, as the configured query returns it; what the query does not return is null",
+    doc: "One saga from the configured query; fields that the query doesn't return are null",
     columns: &columns(),
     id: "saga_id",
     shape: Shape::List,
-    summary: &[("matched", "how many sagas match, shown or not")],
+    summary: &[("matched", "number of matching sagas, including those not shown")],
 };

@@ -21,19 +21,19 @@ use crate::error::Result;
 #[derive(Debug, Subcommand)]
 #[command(defer = true)]
 pub enum Command {
-    /// Undo what a saga did
+    /// Run a saga's compensation to reverse its effects
     Compensate(compensate::Compensate),
     /// List sagas, newest first
     List(list::List),
-    /// Mark a saga as completed when all its effects are there; a second person has to agree
+    /// Mark a saga as completed once all its effects are confirmed (needs approval)
     Complete(complete::Complete),
-    /// Ask the participants of a saga which of its effects are there
+    /// Check with a saga's participants which of its effects exist
     Probe(probe::Probe),
-    /// Report on all sagas: success, duration, delays, money at risk
+    /// Report saga success rates, durations, delays and money at risk
     Report(report::Report),
-    /// Show one saga: its steps, its messages, and all that happened to it
+    /// Show a saga's steps, messages and history
     Show(show::Show),
-    /// List stuck sagas, the longest stuck first
+    /// List stuck sagas, longest stuck first
     Stuck(stuck::Stuck),
 }
 

@@ -45,12 +45,11 @@ pub struct PageCollector<R> {
 impl<R> PageCollector<R> {
     /// Fails if the cursor belongs to an order other than `order`.
     pub fn new(context: &Context<'_>, flags: &PageFlags, order: &str) -> Result<Self> {
-        let foreign =
-            |message: String| Error::usage(message).hint("give the cursor that this same list printed");
+        let foreign = |message: String| Error::usage(message).hint("use a cursor printed by this same list");
         let after = flags.after.as_ref().map(Cursor::decode::<Place>).transpose();
         let after = after.map_err(|error| foreign(error.to_string()))?;
         if after.as_ref().is_some_and(|(place, _)| place.order != order) {
-            return Err(foreign("the cursor belongs to another list".to_owned()));
+            return Err(foreign("the cursor is from a different list".to_owned()));
         }
         Ok(Self { after, prefix: context.cursor_prefix(), limit: flags.limit, rows: Vec::new() })
     }
@@ -95,7 +94,7 @@ impl<R> PageCollector<R> {
         writer.finish(Some(&page), summary).map_err(output_failure)?;
         context.console.offer_next(&page);
         if let Some(show) = first {
-            context.next_step("to see what happened to the first of them", &show);
+            context.next_step("show the first saga", &show);
         }
         Ok(page.count)
     }

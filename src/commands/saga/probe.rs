@@ -18,10 +18,10 @@ pub struct Probe {
     ids: SagaIds,
     #[command(flatten)]
     sagas: SagaFlags,
-    /// Ask only this probe
+    /// Run only this probe
     #[arg(long = "probe", value_name = "NAME")]
     probes: Vec<String>,
-    /// Ask at most N questions a second
+    /// Run at most N probes per second
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = at_least(1_u32))]
     rate: u32,
 }
@@ -31,11 +31,11 @@ impl Probe {
         let definitions = self.sagas.definitions(context)?;
         let known = || definitions.iter().flat_map(|definition| &definition.probes);
         if let Some(name) = self.probes.iter().find(|name| !known().any(|probe| probe.name == **name)) {
-            return Err(Error::usage(format!("the configuration has no probe '{name}' for this saga")));
+            return Err(Error::usage(format!("probe '{name}' is not configured for this saga")));
         }
         if known().next().is_none() {
-            return Err(Error::config("the configuration has no probe for this saga")
-                .hint("write a section [saga.NAME.probes.PROBE]; docs/sagas.md shows how"));
+            return Err(Error::config("no probes are configured for this saga")
+                .hint("add a [saga.NAME.probes.PROBE] section; see docs/sagas.md"));
         }
         let (found, unknown, status) = sources::find(context, &definitions, &self.ids).await?;
         let mut questions = Questions::at(self.rate);
@@ -77,26 +77,26 @@ pub struct ProbeRow {
 pub static KIND: Kind<ProbeRow> = Kind {
     name: "saga-probes",
     version: 1,
-    doc: "What one participant says about one saga",
+    doc: "One participant's answer about one saga",
     columns: &[
         Column::new("saga", "the kind of saga: NAME of [saga.NAME]").shows(|row| row.kind.clone().into()),
         Column::new("saga_id", "its id").whole().shows(|row| row.saga_id.clone().into()),
-        Column::new("probe", "the probe that was asked").shows(|row| row.probe.clone().into()),
+        Column::new("probe", "the probe that was run").shows(|row| row.probe.clone().into()),
         Column::new(
             "answer",
-            "durable (the effect is there), not-durable (it is not there), repeated (it is there more than once) or unknown",
+            "durable (the effect exists), not-durable (it doesn't), repeated (it exists more than once) or unknown",
         ).shows(|row| row.reply.answer.name().into()),
-        Column::new("took", "how long the answer took").right().shows(|row| row.reply.took.into()),
-        Column::new("details", "what else the participant said, as JSON").wide()
+        Column::new("took", "how long the probe took").right().shows(|row| row.reply.took.into()),
+        Column::new("details", "additional data from the participant, as JSON").wide()
             .shows(|row| row.reply.details.clone().into()),
         Column::new("why", "why the answer is unknown").whole().shows(|row| row.reply.answer.why().into()),
     ],
     id: "saga_id",
     shape: Shape::List,
     summary: &[
-        ("durable", "answers that the effect is there"),
-        ("not_durable", "answers that it is not"),
-        ("repeated", "answers that it is there more than once"),
-        ("unknown", "answers that are none of these"),
+        ("durable", "probes that found the effect"),
+        ("not_durable", "probes that did not find the effect"),
+        ("repeated", "probes that found the effect more than once"),
+        ("unknown", "probes with no conclusive answer"),
     ],
 };

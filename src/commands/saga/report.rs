@@ -20,10 +20,10 @@ use crate::view::{Cell, Column, Field, Kind, Rows, Shape, Summary};
 pub struct Report {
     #[command(flatten)]
     sagas: SagaFlags,
-    /// Leave out sagas that ended before this time; sagas that have not ended are always counted
+    /// Exclude sagas that ended before this time; unfinished sagas are always counted
     #[arg(long, alias = "newer-than", value_name = "TIME")]
     since: Option<String>,
-    /// Also report each hour, day or week, by the time at which the sagas began
+    /// Also break down by the hour, day or week in which sagas started
     #[arg(long, value_enum, value_name = "PERIOD")]
     by: Option<By>,
 }
@@ -35,7 +35,7 @@ enum By {
     Hour,
     /// Days, in UTC
     Day,
-    /// Weeks, from Monday, in UTC
+    /// Weeks starting on Monday, in UTC
     Week,
 }
 
@@ -145,34 +145,34 @@ macro_rules! figures {
     ($first:expr, $($last:expr),+ $(,)?) => {
         [
             $first,
-            Column::new("sagas", "how many there are").right().shows(|row| row.figures.tally.total().into()),
+            Column::new("sagas", "number of sagas").right().shows(|row| row.figures.tally.total().into()),
             Column::new("running", "sagas that are running").right()
                 .shows(|row| row.figures.tally.count(Standing::Running).into()),
-            Column::new("compensating", "sagas that are being undone").right().spare()
+            Column::new("compensating", "sagas being compensated").right().spare()
                 .shows(|row| row.figures.tally.count(Standing::Compensating).into()),
-            Column::new("compensation_failed", "sagas whose undoing failed").right().spare_last()
+            Column::new("compensation_failed", "sagas whose compensation failed").right().spare_last()
                 .shows(|row| row.figures.tally.count(Standing::CompensationFailed).into()),
             Column::new("ended", "sagas that have ended").right().spare()
                 .shows(|row| row.figures.ended().into()),
-            Column::new("succeeded", "of the ended ones: with success").right().spare_last()
+            Column::new("succeeded", "sagas that ended successfully").right().spare_last()
                 .shows(|row| row.figures.tally.count(Standing::Succeeded).into()),
-            Column::new("failed", "of the ended ones: without success").right().spare_last()
+            Column::new("failed", "sagas that ended unsuccessfully").right().spare_last()
                 .shows(|row| row.figures.tally.count(Standing::Failed).into()),
             Column::new(
                 "success_rate",
-                "the share of ended sagas with success, between 0 and 1; null when none has ended, or when some are not known",
+                "fraction of ended sagas that succeeded, from 0 to 1; null if none has ended or some outcomes are unknown",
             )
             .right().shows(|row| row.figures.success_rate().map(Cell::Share).into()),
-            Column::new("median_time", "half of the ended sagas took this long or less, from start to end (updated_at)").right()
+            Column::new("median_time", "median duration of ended sagas, from start to updated_at").right()
                 .shows(|row| row.figures.median.into()),
-            Column::new("p95_time", "the same for 95 of 100").right().shows(|row| row.figures.p95.into()),
-            Column::new("past_sla", "sagas that are stuck past their deadline or SLA; a late one that still makes progress is not counted").right()
+            Column::new("p95_time", "95th percentile duration of ended sagas").right().shows(|row| row.figures.p95.into()),
+            Column::new("past_sla", "sagas stuck past their deadline or SLA; excludes late sagas that are still making progress").right()
                 .shows(|row| row.figures.tally.late.into()),
-            Column::new("past_sla_unknown", "sagas that have not ended, and of which it is not known whether they are late").right().spare()
+            Column::new("past_sla_unknown", "unfinished sagas that could not be checked for delays").right().spare()
                 .shows(|row| row.figures.tally.late_unknown.into()),
-            Column::new("untimed", "ended sagas of which it is not known how long they took").right().spare()
+            Column::new("untimed", "ended sagas with an unknown duration").right().spare()
                 .shows(|row| row.figures.tally.untimed.into()),
-            Column::new("unknown", "sagas of which it is not known whether they have ended").right().spare()
+            Column::new("unknown", "sagas that may or may not have ended").right().spare()
                 .shows(|row| row.figures.tally.count(Standing::Unknown).into()),
             $($last),+
         ]
@@ -180,31 +180,31 @@ macro_rules! figures {
 }
 
 const AT_RISK: &[Field<(Option<String>, Money)>] = &[
-    Column::new("currency", "the currency; null where the row names none")
+    Column::new("currency", "the currency; null if the row has none")
         .shows(|(currency, _)| currency.clone().into()),
-    Column::new("amount", "the sum over the sagas of this currency, an exact decimal as text; null where none is known or it has more than 38 digits").right()
+    Column::new("amount", "total for this currency, as an exact decimal string; null if no amount is known or the total exceeds 38 digits").right()
         .shows(|(_, money)| money.amount.filter(|_| money.sagas > 0).map(|amount| amount.to_string()).into()),
     Column::new("sagas", "sagas whose amount is in the sum").right().shows(|(_, money)| money.sagas.into()),
-    Column::new("unknown", "sagas whose amount is not known, and not in the sum").right()
+    Column::new("unknown", "sagas excluded from the total because their amount is unknown").right()
         .shows(|(_, money)| money.unknown.into()),
 ];
 
 const PERIODS: &[Field<PeriodRow>] = &figures!(
-    Column::new("from", "the begin of the period in which the sagas began; null: not known")
+    Column::new("from", "start of the period in which the sagas started; null if unknown")
         .shows(|row| row.from.into()),
-    Column::new("at_risk", "money of the sagas that have not ended, a sum for each currency")
+    Column::new("at_risk", "total amount in unfinished sagas, by currency")
         .shows(|row| row.figures.sums_at_risk().into()),
 );
 
 pub static KIND: Kind<KindRow> = Kind {
     name: "saga-report",
     version: 1,
-    doc: "Figures about the sagas of one kind",
+    doc: "Statistics for one kind of saga",
     columns: &figures!(
         Column::new("saga", "the kind of saga: NAME of [saga.NAME]").shows(|row| row.kind.clone().into()),
-        Column::nested("at_risk", "money of the sagas that have not ended, by currency", &AT_RISK)
+        Column::nested("at_risk", "total amount in unfinished sagas, by currency", &AT_RISK)
             .shows(|row| Rows::of(AT_RISK, row.figures.tally.at_risk.clone()).into()),
-        Column::nested("periods", "the same over time, with --by", &PERIODS).shows(|row| row
+        Column::nested("periods", "the same statistics per period, with --by", &PERIODS).shows(|row| row
             .periods
             .as_ref()
             .map(|periods| Rows::of(PERIODS, periods))

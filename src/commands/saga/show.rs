@@ -59,10 +59,10 @@ fn next_step(
     let id = quote(&saga.saga_id);
     match definition.standing(saga) {
         Standing::CompensationFailed if definition.compensate.is_some() => {
-            Some(("to undo it again", command!("saga compensate {id} --again")))
+            Some(("retry the compensation", command!("saga compensate {id} --again")))
         }
         standing if standing.terminal() != Some(true) && !definition.probes.is_empty() => {
-            Some(("to ask the participants what is done", command!("saga probe {id}")))
+            Some(("check with the participants", command!("saga probe {id}")))
         }
         _ => None,
     }
@@ -108,7 +108,7 @@ async fn load(
             notes.extend(left_out.map(|what| format!("{} is shown without {what}", saga.saga_id)));
         }
         None => notes.push(format!(
-            "the messages of the saga are not shown, for [saga.{}] does not say how to find them; write messages = \"stream\", or a place such as \"metadata.sagaId\"",
+            "the saga's messages are not shown because [saga.{}] doesn't say how to find them; set messages = \"stream\", or a path such as \"metadata.sagaId\"",
             definition.name
         )),
     }
@@ -124,8 +124,7 @@ async fn load(
 /// Explains why the saga is stuck, and which tests could not be run.
 fn why(judgement: &Judgement) -> Vec<String> {
     let stuck = judgement.reasons.iter().map(|reason| format!("{}: {}", reason.test.name(), reason.why));
-    let slow =
-        judgement.slow.then(|| "past its SLA, but it still makes progress, so it is not stuck".to_owned());
+    let slow = judgement.slow.then(|| "past its SLA but still making progress, so not stuck".to_owned());
     let unknown = judgement.unknown.iter().map(|test| format!("{}: could not be tested", test.name()));
     stuck.chain(slow).chain(unknown).collect()
 }
@@ -139,8 +138,8 @@ pub struct Details {
 
 const STEPS: &[Field<Step>] = &[
     Column::new("step", "the name of the step").shows(|step| step.name.clone().into()),
-    Column::new("done", "whether it is done; null: not known").shows(|step| step.done.into()),
-    Column::new("state", "its state, in the service's words").shows(|step| step.state.clone().into()),
+    Column::new("done", "whether it is done; null if unknown").shows(|step| step.done.into()),
+    Column::new("state", "its state, as named by the service").shows(|step| step.state.clone().into()),
     Column::new("at", "when it reached this state").shows(|step| step.at.into()),
 ];
 
@@ -153,7 +152,7 @@ const fn columns() -> [Field<SagaRow<Details>>; 16] {
         at += 1;
     }
     columns[at] =
-        Column::new("stuck", "why it is stuck, and which tests could not be made; empty when it has ended")
+        Column::new("stuck", "why it is stuck, and which tests could not run; empty if it has ended")
             .shows(|row| why(&row.details.judgement).into());
     columns[at + 1] = Column::new("completion", "which steps are done, and which are missing")
         .shows(|row| row.details.completion.as_ref().and_then(Completion::sentence).into());
@@ -161,7 +160,7 @@ const fn columns() -> [Field<SagaRow<Details>>; 16] {
         .shows(|row| row.details.steps.as_ref().map(|steps| Rows::of(STEPS, steps)).into());
     columns[at + 3] = Column::nested(
         "timeline",
-        "what happened to it, oldest first: its row, its steps, its messages, findings and repairs",
+        "its history, oldest first: its row, steps, messages, findings and repairs",
         &timeline::COLUMNS,
     )
     .shows(|row| Rows::of(timeline::COLUMNS, &row.details.timeline).into());
@@ -171,7 +170,7 @@ const fn columns() -> [Field<SagaRow<Details>>; 16] {
 pub static KIND: Kind<SagaRow<Details>> = Kind {
     name: "saga",
     version: 1,
-    doc: "One saga with all that is known of it",
+    doc: "One saga with its steps and history",
     columns: &columns(),
     id: "saga_id",
     shape: Shape::Record,

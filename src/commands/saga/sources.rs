@@ -7,6 +7,7 @@ use clap::Args;
 use crate::context::Context;
 use crate::domain::saga::{Definition, Saga};
 use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::text_of;
 use crate::input::ids::{Entry, entries};
@@ -14,7 +15,7 @@ use crate::store::service::sagas;
 
 #[derive(Args, Clone, Debug)]
 pub struct SagaFlags {
-    /// Only sagas of this kind: NAME of a section `[saga.NAME]` in the configuration
+    /// Only sagas of this kind, as named by a `[saga.NAME]` section in the configuration
     #[arg(long = "saga", value_name = "NAME")]
     names: Vec<String>,
 }
@@ -30,14 +31,14 @@ impl SagaFlags {
     pub fn definitions(&self, context: &Context<'_>) -> Result<Vec<Definition>> {
         let known = &context.settings.sagas.known("which sagas there are")?.value;
         if known.is_empty() {
-            let error = Error::config("the configuration describes no saga");
+            let error = Error::config("no sagas are configured");
             return Err(match &context.settings.profile {
                 Some(profile) => error.hint(format!(
-                    "write a section [saga.NAME] for the profile {}; docs/sagas.md shows how",
+                    "add a [saga.NAME] section for profile {}; see docs/sagas.md",
                     profile.value
                 )),
                 None => error.hint(
-                    "write a section [saga.NAME] into the configuration file; docs/sagas.md shows how. A section with `profiles` needs --profile",
+                    "add a [saga.NAME] section to the configuration file (see docs/sagas.md); sections with `profiles` need --profile",
                 ),
             });
         }
@@ -47,7 +48,7 @@ impl SagaFlags {
         let find = |name: &String| {
             known.iter().find(|definition| definition.name == *name).cloned().ok_or_else(|| {
                 let names: Vec<_> = known.iter().map(|definition| definition.name.as_str()).collect();
-                Error::usage(format!("the configuration has no saga '{name}'"))
+                Error::usage(format!("saga '{name}' is not configured"))
                     .hint(format!("choose one of: {}", names.join(", ")))
             })
         };
@@ -65,7 +66,7 @@ impl SagaFlags {
         let mut known = context.settings.sagas.known("which sagas there are")?.value.clone();
         known.retain(|definition| self.names.is_empty() || self.names.contains(&definition.name));
         if known.is_empty() {
-            context.console.warn("not asked, because the configuration describes no such saga for it");
+            context.console.warn("skipped because no matching saga is configured for this profile");
         }
         Ok(known)
     }
@@ -74,9 +75,10 @@ impl SagaFlags {
 /// Notes how many sagas have values that cannot be read.
 pub fn note_odd(context: &mut Context<'_>, odd: u64) {
     if odd > 0 {
-        context
-            .console
-            .note(&format!("{odd} of the sagas have values that cannot be read; the column odd names them"));
+        context.console.note(&format!(
+            "{} unreadable values; see the `odd` column",
+            counted(odd, "saga has", "sagas have")
+        ));
     }
 }
 
@@ -130,7 +132,7 @@ pub fn is_query_error(error: &Error) -> bool {
 // Saga ids are free text, because each service chooses its own format.
 #[derive(Args, Clone, Debug)]
 pub struct SagaIds {
-    /// The sagas; `-` reads ids from standard input, one a line
+    /// Saga ids; `-` reads them from standard input, one per line
     #[arg(value_name = "ID", required = true)]
     ids: Vec<String>,
 }
@@ -170,7 +172,7 @@ pub async fn find(
             Entry::Nameless => nameless.push(line),
         })?;
     }
-    nameless.iter().for_each(|line| context.console.warn(&format!("line {line} names no saga")));
+    nameless.iter().for_each(|line| context.console.warn(&format!("line {line} has no saga id")));
     let mut failed = Vec::new();
     let mut found = Vec::new();
     for definition in definitions {
@@ -202,6 +204,6 @@ fn unquoted(text: &str) -> &str {
 
 pub fn warn_unknown(context: &mut Context<'_>, ids: &[String]) {
     for id in ids {
-        context.console.warn(&format!("no saga has the id {id}"));
+        context.console.warn(&format!("saga {id} not found"));
     }
 }

@@ -13,6 +13,7 @@ use crate::commands::listing::PageFlags;
 use crate::context::Context;
 use crate::domain::saga::stuck::{Judgement, Test};
 use crate::domain::saga::{Definition, Saga, Standing};
+use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::view::{Cell, Column, Kind, Shape, Summary};
 
@@ -20,7 +21,7 @@ use crate::view::{Cell, Column, Kind, Shape, Summary};
 pub struct Stuck {
     #[command(flatten)]
     sagas: SagaFlags,
-    /// Only sagas that are stuck by this test: too old, no progress, or a state without a way out
+    /// Only sagas that fail this test: too old, no progress, or in a dead-end state
     #[arg(long = "test", value_name = "TEST",
           value_parser = PossibleValuesParser::new(Test::ALL.map(Test::name)))]
     tests: Vec<String>,
@@ -122,30 +123,31 @@ impl Counts {
         let mut notes = Vec::new();
         match self.slow {
             0 => {}
-            1 => notes.push("1 more is past its SLA, but it still makes progress".to_owned()),
-            slow => notes.push(format!("{slow} more are past their SLA, but they still make progress")),
+            1 => notes.push("1 more saga is past its SLA but still making progress".to_owned()),
+            slow => notes.push(format!("{slow} more sagas are past their SLA but still making progress")),
         }
         for (name, count) in &self.unknown_standing {
             notes.push(format!(
-                "saga.{name}: it is not known whether {count} sagas have ended; name the last states in `terminal`, or let the query return the column terminal"
+                "saga.{name}: can't tell whether {} ended; list the final states in `terminal`, or return a `terminal` column from the query", counted(*count, "saga has", "sagas have")
             ));
         }
         for ((test, name), count) in &self.unknown {
             let definition = definitions.iter().find(|definition| definition.name == *name);
             let why = match (test, definition) {
                 (Test::Age, Some(Definition { sla: None, .. })) => {
-                    "they have no deadline, and the configuration has no sla"
+                    "no deadline is set and `sla` is not configured"
                 }
-                (Test::Age, _) => "they have neither deadline nor started_at",
+                (Test::Age, _) => "neither deadline nor started_at is set",
                 (Test::Progress, Some(Definition { no_progress: None, .. })) => {
-                    "the configuration has no no_progress"
+                    "`no_progress` is not configured"
                 }
-                (Test::Progress, _) => "they have neither updated_at nor a time as progress",
-                (Test::State, _) => "they have no state",
+                (Test::Progress, _) => "updated_at is not set and progress is not a timestamp",
+                (Test::State, _) => "no state is set",
             };
             notes.push(format!(
-                "saga.{name}: the {} of {count} sagas could not be tested: {why}",
-                test.name()
+                "saga.{name}: could not test the {} of {} because {why}",
+                test.name(),
+                counted(*count, "saga", "sagas")
             ));
         }
         notes
@@ -165,32 +167,32 @@ fn test_names(tests: impl Iterator<Item = Test>) -> Cell {
 pub static KIND: Kind<StuckSaga> = Kind {
     name: "stuck-sagas",
     version: 1,
-    doc: "One saga that has not ended and that is stuck by at least one test",
+    doc: "One unfinished saga that at least one test reports as stuck",
     columns: &[
         Column::new("saga", "the kind of saga: NAME of [saga.NAME] in the configuration")
             .shows(|row| row.kind.clone().into()),
         Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
-        Column::new("state", "its state, in the service's words").shows(|row| row.saga.state.clone().into()),
+        Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),
         Column::new(
             "tests",
-            "by which tests it is stuck: age (past its deadline, or past the SLA without progress), progress (none for too long), state (nothing leads out of it)",
+            "the tests it fails: age (past its deadline, or past the SLA without progress), progress (none for too long), state (a dead end)",
         )
         .wide().shows(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
-        Column::new("since", "since when it is stuck").spare_last().shows(|row| row.judgement.since().into()),
-        Column::new("amount", "money at risk; an exact decimal as text").right().spare_last()
+        Column::new("since", "when it became stuck").spare_last().shows(|row| row.judgement.since().into()),
+        Column::new("amount", "money at risk, as an exact decimal string").right().spare_last()
             .shows(|row| row.saga.amount.map(|amount| amount.to_string()).into()),
         Column::new("currency", "the currency of the amount").spare()
             .shows(|row| row.saga.currency.clone().into()),
-        Column::new("progress", "how far it has come, as the query says").spare()
+        Column::new("progress", "its progress, as returned by the query").spare()
             .shows(|row| row.saga.progress.clone().into()),
-        Column::new("started_at", "when it began").wide().shows(|row| row.saga.started_at.into()),
+        Column::new("started_at", "when it started").wide().shows(|row| row.saga.started_at.into()),
         Column::new("updated_at", "when it last changed").spare().shows(|row| row.saga.updated_at.into()),
-        Column::new("deadline", "when it has to end").ahead().wide().shows(|row| row.saga.deadline.into()),
-        Column::new("version", "the version that its next writer has to know").wide()
+        Column::new("deadline", "when it must finish").ahead().wide().shows(|row| row.saga.deadline.into()),
+        Column::new("version", "the version that the next update must match").wide()
             .shows(|row| row.saga.version.clone().into()),
-        Column::new("unknown", "the tests that could not be made").wide()
+        Column::new("unknown", "the tests that could not run").wide()
             .shows(|row| test_names(row.judgement.unknown.iter().copied())),
-        Column::new("odd", "values of its row that cannot be read").shows(|row| odd_cell(&row.saga)),
+        Column::new("odd", "values in its row that could not be read").shows(|row| odd_cell(&row.saga)),
         Column::new("why", "why it is stuck").whole()
             .shows(|row| Cell::List(row.judgement.reasons.iter().map(|reason| reason.why.clone()).collect())),
     ],
@@ -198,17 +200,17 @@ pub static KIND: Kind<StuckSaga> = Kind {
     shape: Shape::List,
     summary: &[
         ("looked_at", "how many sagas the queries returned"),
-        ("stuck", "how many sagas are stuck, shown or not"),
-        ("by_age", "those of them by the test of age"),
-        ("by_progress", "those of them by the test of progress"),
-        ("by_state", "those of them by the test of the state"),
-        ("slow", "sagas past their SLA that still make progress, and are not stuck by the test of age"),
+        ("stuck", "number of stuck sagas, including those not shown"),
+        ("by_age", "sagas that fail the age test"),
+        ("by_progress", "sagas that fail the progress test"),
+        ("by_state", "sagas that fail the state test"),
+        ("slow", "sagas past their SLA that are still making progress, and so pass the age test"),
         ("age_unknown", "sagas whose age could not be tested"),
         ("progress_unknown", "sagas whose progress could not be tested"),
         ("state_unknown", "sagas whose state could not be tested"),
         (
             "standing_unknown",
-            "sagas of which it is not known whether they have ended; none is among the rows",
+            "sagas that may or may not have ended; these are not listed",
         ),
     ],
 };

@@ -10,6 +10,7 @@ use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::Step;
 use crate::domain::tables::table_name;
 use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::counted;
 use crate::domain::tools::text::first_line;
 use crate::store::Decoded;
 use crate::store::service::sagas::messages::{Event, SagaMessages};
@@ -35,7 +36,7 @@ impl Entry {
 }
 
 pub(super) const COLUMNS: &[Field<Entry>] = &[
-    Column::new("at", "when; for something planned a time in the future").shows(|entry| entry.at.into()),
+    Column::new("at", "when it happened, or a future time if it is scheduled").shows(|entry| entry.at.into()),
     Column::new(
         "what",
         "began, changed, deadline, step, outbox, inbox, perspective, dead letter, event, finding, repair",
@@ -43,10 +44,10 @@ pub(super) const COLUMNS: &[Field<Entry>] = &[
     .shows(|entry| entry.what.into()),
     Column::new("message_id", "the message (event_work_id of a perspective event, event_id of an event)")
         .shows(|entry| entry.message_id.into()),
-    Column::new("dead_letter_id", "the dead letter, where it is one")
+    Column::new("dead_letter_id", "the dead letter, if the entry is one")
         .wide()
         .shows(|entry| entry.dead_letter_id.into()),
-    Column::new("detail", "more about it: a state, a type, the first line of an error")
+    Column::new("detail", "details such as a state, a type or the first line of an error")
         .whole()
         .shows(|entry| (!entry.detail.is_empty()).then_some(entry.detail.as_str()).into()),
 ];
@@ -70,7 +71,7 @@ pub fn of_steps(steps: &[Step]) -> Vec<Entry> {
         let done = match step.done {
             Some(true) => "done",
             Some(false) => "not done",
-            None => "not known whether done",
+            None => "completion unknown",
         };
         let state = step.state.as_ref().map_or_else(String::new, |state| format!(" ({state})"));
         Entry::new(step.at, "step", format!("{} {done}{state}", step.name))
@@ -96,7 +97,7 @@ pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
         let remains = if known.remains.is_empty() {
             String::new()
         } else {
-            format!("; remains: {}", known.remains.join(", "))
+            format!("; remaining: {}", known.remains.join(", "))
         };
         [
             Entry::new(Some(known.started_at), "repair", begun),
@@ -127,13 +128,13 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
             let row = &facts.row;
             let name = row.message_type.as_deref().or(row.perspective_name.as_deref()).unwrap_or_default();
             let (name, error) = (short_type(name), error(row.error.as_deref()));
-            let detail = format!("{name}, {state}, {} attempts{error}", row.attempts);
+            let detail = format!("{name}, {state}, {}{error}", counted(row.attempts, "attempt", "attempts"));
             Entry::new(Some(row.created_at), row.table.name(), detail)
         }
         Some(Decoded::Read(EntryContent::DeadLetter(letter))) => {
             let name = letter.perspective_name.as_deref().unwrap_or(&letter.message_type);
             let detail = format!(
-                "{} of the {}, {state}{}",
+                "{} from the {}, {state}{}",
                 short_type(name),
                 table_name(&letter.source_table),
                 error(letter.error_text.as_deref())
@@ -141,11 +142,7 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
             Entry::new(Some(letter.dead_lettered_at), "dead letter", detail)
         }
         Some(Decoded::Unreadable(odd)) => Entry::new(Some(entry.key.at), "unreadable", odd.to_string()),
-        None => Entry::new(
-            Some(entry.key.at),
-            "gone",
-            "it was processed or deleted while this command looked at it",
-        ),
+        None => Entry::new(Some(entry.key.at), "gone", "processed or deleted while this command was running"),
     };
     let dead_letter_id = (!entry.key.dead_letter_id.is_nil()).then_some(entry.key.dead_letter_id);
     Entry { message_id: Some(entry.message_id), dead_letter_id, ..described }

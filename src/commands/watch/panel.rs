@@ -12,7 +12,7 @@ use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::streams::{self, Search};
 
-/// The time limit for a search without an index. It is short to keep the screen responsive.
+/// The timeout for a search without an index. It is short to keep the screen responsive.
 const SCAN_LIMIT: Duration = Duration::from_millis(500);
 
 /// Describes the item and lists what could be done about it.
@@ -44,35 +44,35 @@ async fn stream(tx: &mut ReadTx<'_>, place: &LaneId) -> Result<Vec<String>> {
         lines.push(String::new());
     }
     lines.extend(examined.gaps);
-    let look = [
-        ("all that is known of it", format!("stream blocked {id}")),
-        ("its rows in order", format!("stream show {id}")),
+    let suggestions = [
+        ("full diagnosis", format!("stream blocked {id}")),
+        ("list its messages", format!("stream show {id}")),
     ];
-    lines.extend(commands(&look));
+    lines.extend(commands(&suggestions));
     Ok(lines)
 }
 
 fn of_reason(reason: FailureReason) -> Vec<String> {
-    let look = [
-        ("which they are", format!("dlq list --failure-reason {reason}")),
-        ("which errors they died of", format!("dlq groups --failure-reason {reason}")),
-        ("replay them: what it would do", format!("replay --failure-reason {reason} --dry-run")),
-        ("hold them: what it would do", format!("dlq hold --failure-reason {reason} --dry-run")),
+    let suggestions = [
+        ("list them", format!("dlq list --failure-reason {reason}")),
+        ("group them by error", format!("dlq groups --failure-reason {reason}")),
+        ("preview a replay", format!("replay --failure-reason {reason} --dry-run")),
+        ("preview a hold", format!("dlq hold --failure-reason {reason} --dry-run")),
     ];
-    let mut lines = vec![format!("dead letters of {reason}"), String::new()];
-    lines.extend(commands(&look));
+    let mut lines = vec![format!("dead letters with reason {reason}"), String::new()];
+    lines.extend(commands(&suggestions));
     lines
 }
 
 fn of_operation(id: Uuid) -> Vec<String> {
-    let look = [
-        ("how far it is", format!("operation show {id}")),
-        ("what became of its messages", format!("operation show {id} --outcomes")),
-        ("go on with it", format!("operation resume {id}")),
-        ("leave the rest undone", format!("operation cancel {id}")),
+    let suggestions = [
+        ("show progress", format!("operation show {id}")),
+        ("show message outcomes", format!("operation show {id} --outcomes")),
+        ("resume", format!("operation resume {id}")),
+        ("cancel the remaining items", format!("operation cancel {id}")),
     ];
     let mut lines = vec![format!("operation {id}"), String::new()];
-    lines.extend(commands(&look));
+    lines.extend(commands(&suggestions));
     lines
 }
 

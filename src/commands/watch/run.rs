@@ -24,18 +24,18 @@ use crate::view::Format;
 
 /// The shortest interval between samples.
 const MIN_INTERVAL: Duration = Duration::from_millis(500);
-/// The time limit for cancelling an abandoned statement.
+/// The timeout for cancelling an abandoned statement.
 const CANCEL_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Watch {
-    /// How often to look; a slow look makes it longer, so that the service is not kept busy
+    /// Refresh interval; extended when sampling is slow, to limit database load
     #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = parse_duration)]
     every: Duration,
-    /// End after this many samples
+    /// Exit after this many samples
     #[arg(long, value_name = "N", value_parser = at_least(1_u64))]
     samples: Option<u64>,
-    /// From how many attempts on a message counts as one that fails again and again
+    /// Number of attempts at which a message counts as repeatedly failing
     #[arg(long, value_name = "N", default_value_t = DEFAULT_MAX_ATTEMPTS, value_parser = at_least(0_i32))]
     min_attempts: i32,
 }
@@ -44,7 +44,7 @@ impl Watch {
     /// Shows the service on a live screen, or prints samples in a machine format.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if self.every < MIN_INTERVAL {
-            return Err(Error::usage("--every is shorter than 500ms").hint("give a second or more"));
+            return Err(Error::usage("--every must be at least 500ms").hint("try `--every 1s` or longer"));
         }
         context.store.scope().single()?;
         match context.console.layout().format {
@@ -52,8 +52,8 @@ impl Watch {
             Format::Ndjson => self.stream(context).await,
             Format::Json | Format::Csv | Format::Ids if self.samples.is_some() => self.report(context).await,
             Format::Json | Format::Csv | Format::Ids => {
-                Err(Error::usage("a report in this format has an end, and watching has none")
-                    .hint("give `-o ndjson`, a line a sample, or `--samples N`"))
+                Err(Error::usage("this output format needs a fixed number of samples")
+                    .hint("pass `--samples N`, or use `-o ndjson` for one line per sample"))
             }
         }
     }
@@ -121,8 +121,8 @@ impl Watch {
 
     async fn live(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         if !context.console.on_terminal() || context.env.var("TERM").is_none_or(|term| term == "dumb") {
-            return Err(Error::usage("a live screen needs a terminal").hint(format!(
-                "give `-o ndjson` for samples, one a line, or look once with {}",
+            return Err(Error::usage("the live view needs a terminal").hint(format!(
+                "use `-o ndjson` for one line per sample, or {} for a single snapshot",
                 command!("overview")
             )));
         }

@@ -28,7 +28,7 @@ pub struct Sample {
     /// The time of the previous sample.
     pub since: Option<Instant>,
     previous_counters: Vec<Counter>,
-    /// `None` if the role may not read our records.
+    /// `None` if the role may not read the audit log.
     pub operations: Option<Vec<OpenOperation>>,
 }
 
@@ -42,7 +42,7 @@ pub(super) struct Flow {
 impl Sample {
     pub async fn fetch(store: &mut Store, options: &CheckOptions) -> Result<Self> {
         let service = Vitals::fetch(store, options).await?.pop();
-        let mut vitals = service.ok_or_else(|| Error::bug("no service was looked at"))?;
+        let mut vitals = service.ok_or_else(|| Error::bug("no service was sampled"))?;
         let counters = vitals.ask(store, async |tx| vitals::counters(tx).await).await.unwrap_or_default();
         let operations =
             vitals.ask(store, async |tx| activity::open_operations(tx, WORST).await).await.flatten();
@@ -105,53 +105,55 @@ pub(super) fn summary(samples: u64) -> Summary {
 
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
-    Column::new("waiting", "unprocessed rows that nothing about themselves keeps from being claimed")
+    Column::new("waiting", "unprocessed rows whose own state allows them to be claimed")
         .right()
         .shows(|row| row.count(WorkState::Waiting).into()),
-    Column::new("leased", "rows that an instance holds")
+    Column::new("leased", "rows leased by an instance")
         .right()
         .shows(|row| row.count(WorkState::Leased).into()),
-    Column::new("retrying", "failed rows that wait for their next try")
+    Column::new("retrying", "failed rows waiting for a retry")
         .right()
         .shows(|row| row.count(WorkState::Retrying).into()),
-    Column::new("scheduled", "rows that never failed and wait for their time")
+    Column::new("scheduled", "rows scheduled for later that have never failed")
         .right()
         .shows(|row| row.count(WorkState::Scheduled).into()),
-    Column::new("parked", "rows that wait for ever").right().shows(|row| row.count(WorkState::Parked).into()),
-    Column::new("poison", "rows of any state whose attempts reach --min-attempts")
+    Column::new("parked", "rows parked indefinitely")
+        .right()
+        .shows(|row| row.count(WorkState::Parked).into()),
+    Column::new("poison", "rows in any state that have reached --min-attempts")
         .right()
         .shows(|row| row.counts.map(|counts| counts.poison).into()),
     Column::new("oldest_waiting", "when the oldest waiting row was stored")
         .shows(|row| row.counts.and_then(|counts| counts.oldest_waiting).into()),
     Column::new(
         "stored",
-        "rows stored since the sample before, as the server counts; null where that is not known",
+        "rows inserted since the previous sample, from the server's statistics; null if unknown",
     )
     .right()
     .shows(|row| row.flow.map(|flow| flow.stored).into()),
-    Column::new("taken", "rows taken away since then")
+    Column::new("taken", "rows deleted since the previous sample")
         .right()
         .shows(|row| row.flow.map(|flow| flow.taken).into()),
 ];
 
 const REASONS: &[Field<(FailureReason, i64)>] = &[
-    Column::new("failure_reason", "why they died").shows(|(reason, _)| reason.to_string().into()),
+    Column::new("failure_reason", "the failure reason").shows(|(reason, _)| reason.to_string().into()),
     Column::new("count", "dead letters that are neither recovered nor given up")
         .right()
         .shows(|&(_, count)| count.into()),
 ];
 
 const STREAMS: &[Field<DiagnosedLane>] = &[
-    Column::new("stream_id", "the stream; null for a row without one")
-        .shows(|row| row.lane.stream_id().into()),
-    Column::new("table", "whose rows wait: outbox, inbox or perspective")
+    Column::new("stream_id", "the stream; null if the row has none").shows(|row| row.lane.stream_id().into()),
+    Column::new("table", "the work table: outbox, inbox or perspective")
         .shows(|row| table_of(&row.lane).into()),
-    Column::new("cause", "why the head does not move, as in stream-diagnosis")
+    Column::new("cause", "why the head is not progressing, as in stream-diagnosis")
         .shows(|row| row.cause.as_ref().map(Cause::name).into()),
-    Column::new("stalled", "whether the head never moves by itself")
+    Column::new("stalled", "whether the head is stuck until someone intervenes")
         .shows(|row| row.cause.as_ref().map(Cause::stalls).into()),
     Column::new("since", "when the head was stored").shows(|row| row.lane.place.since.into()),
-    Column::new("message_id", "the head").shows(|row| row.lane.place.head.into()),
+    Column::new("message_id", "the message at the head of the stream")
+        .shows(|row| row.lane.place.head.into()),
 ];
 
 const OPERATIONS: &[Field<OpenOperation>] = &[
@@ -161,15 +163,15 @@ const OPERATIONS: &[Field<OpenOperation>] = &[
         .shows(|operation| operation.state.clone().into()),
     Column::new("actor", "who planned it").shows(|operation| operation.actor.clone().into()),
     Column::new("started_at", "when it was planned").shows(|operation| operation.started_at.into()),
-    Column::new("matched", "its items").right().shows(|operation| operation.matched.into()),
+    Column::new("matched", "number of items").right().shows(|operation| operation.matched.into()),
     Column::new("done", "items changed").right().shows(|operation| operation.done.into()),
-    Column::new("skipped", "items left alone because of their state")
+    Column::new("skipped", "items skipped because of their state")
         .right()
         .shows(|operation| operation.skipped.into()),
     Column::new("failed", "items that could not be changed")
         .right()
         .shows(|operation| operation.failed.into()),
-    Column::new("pending", "items not looked at yet").right().shows(|operation| operation.pending.into()),
+    Column::new("pending", "items not processed yet").right().shows(|operation| operation.pending.into()),
 ];
 
 pub static KIND: Kind<Sample> = Kind {
@@ -178,52 +180,49 @@ pub static KIND: Kind<Sample> = Kind {
     doc: "One service at one moment",
     columns: &[
         Column::new("service", "schema of the service").shows(|sample| sample.vitals.service.clone().into()),
-        Column::new("at", "the server's time of the sample").shows(|sample| sample.vitals.now.into()),
-        Column::new("since", "that of the sample before; null for the first one")
+        Column::new("at", "when the sample was taken, by the server's clock")
+            .shows(|sample| sample.vitals.now.into()),
+        Column::new("since", "when the previous sample was taken; null for the first sample")
             .shows(|sample| sample.since.into()),
         Column::nested(
             "needs",
-            "what somebody has to see to, the most urgent first, and what could not be found out",
+            "problems that need attention, most urgent first, followed by checks with no result",
             &needs::COLUMNS,
         )
         .shows(|sample| needs::rows(&sample.vitals.findings).into()),
-        Column::nested("tables", "the work tables; null where they could not be read", &TABLES)
+        Column::nested("tables", "the work tables; null if they could not be read", &TABLES)
             .shows(|sample| sample.tables().into()),
         Column::new(
             "died",
-            "dead letters stored since the sample before, as the server counts; null where that is not known",
+            "dead letters added since the previous sample, from the server's statistics; null if unknown",
         )
         .shows(|sample| sample.died().into()),
         Column::nested(
             "reasons",
-            "dead letters by reason, most first; null where the service keeps none",
+            "dead letters by reason, most frequent first; null if the service doesn't keep dead letters",
             &REASONS,
         )
         .shows(|sample| sample.reasons().into()),
-        Column::new("blocked_streams", "heads of streams that block")
+        Column::new("blocked_streams", "stream heads that block later rows")
             .shows(|sample| sample.vitals.survey().map(|survey| survey.blocked).into()),
-        Column::new("stalled_streams", "heads of streams that never move by themselves")
+        Column::new("stalled_streams", "stream heads that are stuck until someone intervenes")
             .shows(|sample| sample.vitals.survey().map(|survey| survey.stalled).into()),
-        Column::new("partial", "not all streams could be looked at, so that there may be more")
+        Column::new("partial", "whether the stream scan was incomplete, so there may be more")
             .shows(|sample| sample.vitals.survey().is_none_or(|survey| survey.partial).into()),
-        Column::nested(
-            "worst_streams",
-            "the ten blocked or stalled streams whose head was stored first",
-            &STREAMS,
-        )
-        .shows(|sample| Rows::of(STREAMS, sample.vitals.diagnosed_lanes()).into()),
-        Column::new("instances_live", "instances that are alive")
+        Column::nested("worst_streams", "the ten blocked or stalled streams with the oldest heads", &STREAMS)
+            .shows(|sample| Rows::of(STREAMS, sample.vitals.diagnosed_lanes()).into()),
+        Column::new("instances_live", "live instances")
             .shows(|sample| sample.vitals.instances().map(|(live, _)| live).into()),
-        Column::new("instances_gone", "registered instances that are not")
+        Column::new("instances_gone", "registered instances that are no longer live")
             .shows(|sample| sample.vitals.instances().map(|(_, gone)| gone).into()),
         Column::nested(
             "operations",
-            "the latest ten that are planned or under way; null where our records may not be read",
+            "the ten latest planned or running operations; null if the role can't read the audit log",
             &OPERATIONS,
         )
         .shows(|sample| sample.operations.as_ref().map(|open| Rows::of(OPERATIONS, open)).into()),
     ],
     id: "service",
     shape: Shape::Record,
-    summary: &[("samples", "how many there are")],
+    summary: &[("samples", "number of samples")],
 };

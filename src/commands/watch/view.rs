@@ -150,13 +150,13 @@ impl View {
         let clock = clock.get(11..19).unwrap_or(&clock);
         let keys = match self.panel {
             Some(_) => "esc: back, q: quit",
-            None => "up, down: choose, enter: its commands, q: quit",
+            None => "up/down: select, enter: commands, q: quit",
         };
         let every = humantime::format_duration(self.every);
         // The server and database come last because they may be truncated.
         let mut lines = vec![Line::plain(format!("{clock} UTC, every {every}  {keys}  {}", self.place))];
         if let Some(trouble) = &self.trouble {
-            lines.push(Line::bold(format!("as of {clock}; no newer sample: {trouble}")));
+            lines.push(Line::bold(format!("last updated {clock}; refresh failed: {trouble}")));
         }
         lines
     }
@@ -189,9 +189,9 @@ impl View {
             |(reason, count): (FailureReason, i64)| (Item::Reason(reason), format!("{count:>7}  {reason}"));
         section("DEAD LETTERS BY REASON", self.reasons().into_iter().map(reason).collect());
         let operations = sample.operations.iter().flatten().map(|one| {
-            let looked = one.matched - one.pending;
+            let processed = one.matched - one.pending;
             let text = format!(
-                "{}  {} {}: {looked} of {} looked at, {} failed, by {}",
+                "{}  {} {}: {processed} of {} processed, {} failed, by {}",
                 one.operation_id, one.action, one.state, one.matched, one.failed, one.actor
             );
             (Item::Operation(one.operation_id), text)
@@ -224,10 +224,10 @@ impl View {
         let place = LaneId::of(lane);
         let id = place.id;
         let cause = self.sample.vitals.cause(lane);
-        let name = cause.as_ref().map_or("cannot be read", Cause::name);
-        let stands = if cause.as_ref().is_some_and(Cause::stalls) { "stuck" } else { "waits" };
+        let name = cause.as_ref().map_or("unreadable", Cause::name);
+        let status = if cause.as_ref().is_some_and(Cause::stalls) { "stuck" } else { "waiting" };
         let (table, since) = (table_of(lane), lane.place.since.ago(now));
-        (Item::Stream(place), format!("{id}  {stands}  {since}  {}: {name}", display_name(&table)))
+        (Item::Stream(place), format!("{id}  {status}  {since}  {}: {name}", display_name(&table)))
     }
 }
 
