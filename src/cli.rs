@@ -12,7 +12,7 @@ use crate::help;
 use crate::settings::Env;
 use crate::ui::Console;
 
-/// Find dead letters and stuck messages of Whizbang services, and put them right
+/// Find and fix dead letters and stuck messages in Whizbang services
 #[derive(Debug, Parser)]
 #[command(
     name = program(),
@@ -26,7 +26,7 @@ pub struct Cli {
     /// Flags that every command takes.
     #[command(flatten)]
     pub globals: Globals,
-    /// What to do; `overview` where nothing is said.
+    /// The command to run. Defaults to `overview`.
     #[command(subcommand)]
     pub command: Option<Command>,
 }
@@ -44,86 +44,86 @@ impl Cli {
 #[command(defer = true)]
 #[allow(clippy::large_enum_variant, reason = "there is one, and it lives for the whole run")]
 pub enum Command {
-    /// See what needs you now, and how the service stands
+    /// Show service health and what needs attention
     Overview(commands::overview::Overview),
-    /// Find an order number, a tenant, an id of anything or a part of an error
+    /// Search by order number, tenant, id or error text
     Find(commands::find::Find),
-    /// See which messages fail again and again
+    /// Inspect messages that fail repeatedly
     #[command(subcommand)]
     Poison(commands::poison::Command),
-    /// See whether another try can help a message, and why
+    /// Explain whether a retry can help a message
     Classify(commands::classify::Classify),
-    /// See which messages wait for a later time, and why
+    /// Show which messages are scheduled for later, and why
     Backlog(commands::backlog::Backlog),
-    /// Answer a monitoring system: OK, WARNING, CRITICAL or UNKNOWN
+    /// Run monitoring checks: OK, WARNING, CRITICAL or UNKNOWN
     Check(commands::check::Check),
-    /// Print metrics for Prometheus
+    /// Print Prometheus metrics
     Metrics(commands::metrics::Metrics),
-    /// Follow a service live, or print a sample every few seconds
+    /// Watch a service live, or print periodic samples
     Watch(commands::watch::Watch),
-    /// See why a stream is stuck, and stop or free it
+    /// Diagnose, park and unpark streams
     #[command(subcommand)]
     Stream(commands::stream::Command),
-    /// See where a message is, and what happened to it
+    /// Show where a message is and what happened to it
     #[command(subcommand)]
     Message(commands::message::Command),
-    /// Look at dead letters and act on them
+    /// Inspect and manage dead letters
     #[command(subcommand)]
     Dlq(commands::dlq::Command),
-    /// Move messages out of the way, to the dead letters
+    /// Move messages to the dead-letter queue
     Promote(commands::promote::Promote),
-    /// Stop messages until you let them go on
+    /// Pause messages until you unpark them
     Park(commands::park::Park),
-    /// Let stopped messages go on
+    /// Resume parked messages
     Unpark(commands::unpark::Unpark),
-    /// Try messages again now, or at a time
+    /// Retry messages now or at a given time
     Retry(commands::retry::Retry),
-    /// Clear leases of instances that are gone
+    /// Release leases held by dead instances
     #[command(name = "release-lease", visible_alias = "release")]
     Release(commands::release::Release),
-    /// Put dead letters back, so that they are tried again
+    /// Requeue dead letters so that they run again
     Replay(commands::replay::Replay),
-    /// Take back your last change, or the one that you name
+    /// Undo your last change, or a specific one
     Undo(commands::undo::Undo),
-    /// Run the commands of a file one after the other, as for cron
+    /// Run a sequence of commands from a file, such as a cron job
     Runbook(commands::runbook::RunbookArgs),
-    /// See how sagas do, and which of them are stuck
+    /// Inspect sagas and repair stuck ones
     #[command(subcommand)]
     Saga(commands::saga::Command),
-    /// Find what sagas left undone, and repair it
+    /// Find and repair work that sagas left incomplete
     Reconcile(commands::reconcile::Reconcile),
-    /// See changes of many messages; apply, resume or cancel them
+    /// Inspect, apply, resume or cancel bulk changes
     #[command(subcommand)]
     Operation(commands::operation::Command),
-    /// See who changed what and why, and whether that record is complete
+    /// Read and verify the audit log
     #[command(subcommand)]
     Audit(commands::audit::Command),
-    /// Write the report of an incident, for the morning after
+    /// Write an incident report
     Report(commands::report::Report),
     /// List and check invariants (rules that must always be true)
     #[command(subcommand)]
     Invariant(commands::invariant::Command),
-    /// See what broke an invariant, and say what became of it
+    /// Review and resolve invariant violations
     #[command(subcommand)]
     Finding(commands::finding::Command),
-    /// Say which changes need the approval of a second person
+    /// Manage which changes need approval
     #[command(subcommand)]
     Policy(commands::policy::Command),
-    /// Check the server, the connection and each service, with remedies
+    /// Diagnose server, connection and service problems
     Doctor(commands::doctor::Doctor),
-    /// Create and upgrade the schema that keeps the record of changes
+    /// Create or upgrade the schema that stores the audit log
     #[command(subcommand)]
     Migrate(commands::migrate::Command),
-    /// See which settings hold, and where they come from
+    /// Show and validate the configuration
     #[command(subcommand)]
     Config(commands::config::Command),
-    /// Print what a shell needs to complete commands
+    /// Print a shell completion script
     Completions(commands::completions::Completions),
-    /// Print the manual page, or write all of them
+    /// Print the man page, or write all man pages
     Man(commands::man::Man),
-    /// Try everything on a private server that has an incident
+    /// Try whizbang on a local server with a sample incident
     Demo(commands::demo::Demo),
-    /// Explain a command, or list all of them
+    /// Show help for a command, or list all commands
     Help(help::Help),
 }
 

@@ -71,7 +71,8 @@ impl Context<'_> {
     ///
     /// Fails with configuration (78) if the file was skipped, because its invariants are then unknown.
     pub fn invariants(&self) -> Result<Vec<Invariant>> {
-        let configured = self.settings.invariants.known("which invariants there are")?.value.iter().cloned();
+        let configured =
+            self.settings.invariants.known("which invariants are defined")?.value.iter().cloned();
         Ok(configured.chain(BuiltIn::ALL.into_iter().map(Invariant::from)).collect())
     }
 
@@ -85,8 +86,8 @@ impl Context<'_> {
                 if crate::domain::tools::text::contains_control(&actor.value)
                     || actor.value.trim().is_empty() =>
             {
-                return Err(Error::usage("the actor is empty or has control characters")
-                    .hint("write the actor as one line of plain text"));
+                return Err(Error::usage("the actor is empty or contains control characters")
+                    .hint("use a single line of plain text"));
             }
             Some(actor) => actor.value.trim().to_owned(),
             None => format!("{os_user}@{host}"),
@@ -94,7 +95,9 @@ impl Context<'_> {
         let within = match self.env.var(PARENT_OPERATION).map(str::parse) {
             None => None,
             Some(Ok(id)) => Some(id),
-            Some(Err(_)) => return Err(Error::config(format!("{PARENT_OPERATION} is no operation's id"))),
+            Some(Err(_)) => {
+                return Err(Error::config(format!("{PARENT_OPERATION} is not a valid operation id")));
+            }
         };
         Ok(Actor { name, os_user, host, within, environment: self.settings.environment_name() })
     }

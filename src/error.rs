@@ -56,28 +56,25 @@ impl ExitStatus {
 
     /// Every exit code with its meaning, for the manual. The texts have no full stop.
     pub const ALL: [(Self, &'static str); 17] = [
-        (Self::Ok, "all done"),
+        (Self::Ok, "success"),
         (Self::Failed, "failed"),
-        (Self::Usage, "the command line is wrong"),
-        (Self::Partial, "some items done or ids known, some not"),
+        (Self::Usage, "invalid command line"),
+        (Self::Partial, "partial success: some items were not done, or some ids were not found"),
         (Self::Empty, "nothing matched (only with --fail-if-empty)"),
-        (Self::Declined, "declined at the prompt, or the approval is missing"),
-        (
-            Self::Conflict,
-            "nothing done: no id is known, or the state of the rows, a lock or --expect forbids it",
-        ),
-        (Self::Schema, "the schema lacks what the command needs; a migration is needed"),
-        (Self::Unavailable, "the server cannot be reached, refuses the login, or went away"),
+        (Self::Declined, "declined at the prompt, or approval is required"),
+        (Self::Conflict, "nothing was done: no id was found, or row state, a lock or --expect prevented it"),
+        (Self::Schema, "the schema doesn't support the command and needs a migration"),
+        (Self::Unavailable, "the server is unreachable, the login failed, or the connection was lost"),
         (Self::Forbidden, "a privilege is missing, or the server is read-only"),
-        (Self::Timeout, "a time limit ran out"),
+        (Self::Timeout, "timed out"),
         (
             Self::Audit,
-            "the audit record could not be written, so the change, or its current chunk, was not made",
+            "the audit record could not be written, so the change (or its current chunk) was not applied",
         ),
         (Self::Found, "something was found (only with --fail-if-found or --fail-if-new)"),
-        (Self::Bug, "a bug in this program"),
+        (Self::Bug, "a bug in whizbang"),
         (Self::Output, "the output could not be written"),
-        (Self::Config, "the configuration is wrong"),
+        (Self::Config, "invalid configuration"),
         (Self::Interrupted, "interrupted by Ctrl-C"),
     ];
 }

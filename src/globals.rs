@@ -7,7 +7,7 @@ use crate::view::Format;
 
 #[derive(Args, Clone, Debug)]
 pub struct Globals {
-    /// Where the output goes to and how.
+    /// Output options.
     #[command(flatten)]
     pub output: OutputFlags,
     /// Which database and which service.
@@ -18,34 +18,34 @@ pub struct Globals {
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Output")]
 pub struct OutputFlags {
-    /// Format of the output
+    /// Output format
     #[arg(short = 'o', long = "output", value_enum, default_value_t, global = true, value_name = "FORMAT")]
     pub format: Format,
     /// Show these columns, in this order
     #[arg(long, value_delimiter = ',', global = true, value_name = "KEY,..")]
     pub columns: Option<Vec<String>>,
-    /// Show all columns, whole texts and absolute times
+    /// Show all columns, full text and absolute times
     #[arg(long, global = true)]
     pub wide: bool,
-    /// With `-o csv`: print texts as they are, also those that a spreadsheet would run as formulas
+    /// With `-o csv`: don't escape text that a spreadsheet would run as a formula
     #[arg(long, global = true)]
     pub exact: bool,
-    /// Exit with 4 when nothing matched
+    /// Exit with code 4 if nothing matches
     #[arg(long, global = true)]
     pub fail_if_empty: bool,
-    /// Read all of a very large table, however long it takes
+    /// Read very large tables in full, however long it takes
     #[arg(long, global = true, conflicts_with = "quick")]
     pub thorough: bool,
-    /// Let a report for scripts read only a part of a very large table
+    /// Allow partial reads of very large tables in machine-readable output
     #[arg(long, global = true)]
     pub quick: bool,
-    /// No colour (as NO_COLOR does)
+    /// Disable colour (same as NO_COLOR)
     #[arg(long, global = true)]
     pub no_color: bool,
-    /// Only data and warnings
+    /// Print only data and warnings
     #[arg(short, long, global = true, conflicts_with = "verbose")]
     pub quiet: bool,
-    /// Tell what is done on the server; twice for more
+    /// Log database activity; repeat for more detail
     #[arg(short, long, action = clap::ArgAction::Count, global = true)]
     pub verbose: u8,
     /// Show absolute times in tables, in UTC

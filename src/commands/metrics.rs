@@ -350,7 +350,10 @@ static FAMILIES: &[Family] = &[
         "With --quick or --partial-view: 1 if the service's counts are lower bounds.",
     ),
     Family::gauge("whizbang_up", "1 if the database was read completely, otherwise 0."),
-    Family::gauge("whizbang_collected_timestamp_seconds", "When the metrics were collected, by the database server's clock."),
+    Family::gauge(
+        "whizbang_collected_timestamp_seconds",
+        "When the metrics were collected, by the database server's clock.",
+    ),
     Family::gauge(
         "whizbang_check_state",
         "State of each `whizbang check` check with its default thresholds: 0 ok, 1 warning, 2 critical, 3 unknown.",

@@ -131,5 +131,5 @@ async fn run(connection: &mut PgConnection, sql: &'static str) -> Result<()> {
 }
 
 fn failure(error: sqlx::Error) -> Error {
-    Error::new(ExitStatus::Failed, "the demo's database cannot be made").because(error)
+    Error::new(ExitStatus::Failed, "cannot create the demo database").because(error)
 }

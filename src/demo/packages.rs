@@ -25,7 +25,7 @@ pub enum Package {
 impl Package {
     fn missing(self) -> &'static str {
         match self {
-            Self::Server => "PostgreSQL's server programs (postgres, initdb) are not installed",
+            Self::Server => "the PostgreSQL server binaries (postgres, initdb) are not installed",
             Self::Pooler => "PgBouncer is not installed",
         }
     }
@@ -50,9 +50,7 @@ const MANAGERS: [Manager; 4] = [
         install: &["install", "-y", "--no-install-recommends"],
         server: "postgresql",
         as_root: true,
-        side_effects: Some(
-            "The package also starts a PostgreSQL service of its own, which is not used here.",
-        ),
+        side_effects: Some("The package also starts its own PostgreSQL service, which the demo doesn't use."),
     },
     Manager {
         program: "dnf",
@@ -166,7 +164,7 @@ fn ensure_with<T>(
     let missing = packages.first().map_or("", |package| package.missing());
     let error = Error::new(ExitStatus::Unavailable, missing);
     let Some(installation) = installation else {
-        return Err(error.hint("install PostgreSQL 14 or later as your system does it"));
+        return Err(error.hint("install PostgreSQL 14 or later with your system's package manager"));
     };
     if installation.needs_root {
         return Err(error.hint(format!("install them as root: {installation}")));
@@ -174,7 +172,7 @@ fn ensure_with<T>(
     if !agree(&installation)? {
         return Err(error
             .hint(format!("install them: {installation}"))
-            .hint(format!("with {PERMISSION}=1 this program runs these commands itself")));
+            .hint(format!("set {PERMISSION}=1 to let whizbang run these commands")));
     }
     installation.run()?;
     find()?.ok_or_else(|| {

@@ -30,7 +30,7 @@ impl DemoPaths {
     /// the state folder.
     pub fn of(env: &Env) -> Result<Self> {
         let config = demo_config_path(env).ok_or_else(|| {
-            Error::config("there is no home folder").hint("set WHIZBANG_DEMO_DIR to a folder")
+            Error::config("no home directory found").hint("set WHIZBANG_DEMO_DIR to a directory")
         })?;
         let config_folder = config.parent().map(PathBuf::from).unwrap_or_default();
         let chosen = env.var("WHIZBANG_DEMO_DIR").is_some();
@@ -44,11 +44,7 @@ impl DemoPaths {
         let partial = self.config.with_extension("partial");
         let (url, approver) = (server.url(DATABASE), server.url_as(APPROVER, DATABASE));
         let text = format!(
-            "# Written by `whizbang demo start`, gone with `whizbang demo stop`.\n\
-             [profile.demo]\nurl = \"{url}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n\
-             # The second person, whom the database knows by another role.\n\
-             [profile.demo-approver]\nurl = \"{approver}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n\
-             {SAGAS}"
+            "# Written by `whizbang demo start` and removed by `whizbang demo stop`.\n[profile.demo]\nurl = \"{url}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n# The approver, who logs in with a different database role.\n[profile.demo-approver]\nurl = \"{approver}\"\nschema = \"{SCHEMA}\"\nenvironment = \"demo\"\n\n{SAGAS}"
         );
         self.config
             .parent()
@@ -81,7 +77,7 @@ impl DemoPaths {
     }
 
     fn failure(&self, error: std::io::Error) -> Error {
-        Error::new(ExitStatus::Failed, format!("cannot use the folder {}", self.folder.display()))
+        Error::new(ExitStatus::Failed, format!("cannot use the directory {}", self.folder.display()))
             .because(error)
     }
 }

@@ -110,7 +110,7 @@ pub async fn work(server: &Server, until: Until, interrupted: impl Fn() -> bool)
     };
     match timeout(until.most() + PATIENCE, working).await {
         Ok(ended) => ended.map(|()| tally),
-        Err(_) => Err(Error::new(ExitStatus::Failed, "the demo's server does not answer")),
+        Err(_) => Err(Error::new(ExitStatus::Failed, "the demo server is not responding")),
     }
 }
 
@@ -191,7 +191,7 @@ fn is_busy(error: &sqlx::Error) -> bool {
 }
 
 fn failure(error: sqlx::Error) -> Error {
-    Error::new(ExitStatus::Failed, "the worker cannot work on the demo's incident")
+    Error::new(ExitStatus::Failed, "the worker cannot process the demo's messages")
         .because(error)
-        .hint(format!("make the incident anew with {}", command!("demo start --fresh")))
+        .hint(format!("recreate the incident with {}", command!("demo start --fresh")))
 }

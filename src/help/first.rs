@@ -11,7 +11,7 @@ use crate::view::wrap;
 /// The commands an on-call engineer needs: first to investigate, then to act.
 const INCIDENT: [(&str, &[&str]); 2] = [
     (
-        "See",
+        "Investigate",
         &[
             "overview",
             "find",
@@ -29,20 +29,20 @@ const INCIDENT: [(&str, &[&str]); 2] = [
 pub(super) fn page(program: &Command, length: Length) -> String {
     let mut text = program.get_about().map(|about| format!("{about}\n")).unwrap_or_default();
     let usage = heading("Usage");
-    text.push_str(&format!("\n{usage} whizbang [COMMAND]        without a command: whizbang overview\n"));
+    text.push_str(&format!("\n{usage} whizbang [COMMAND]        (default: overview)\n"));
     for (title, paths) in INCIDENT {
         let lines: Vec<_> = paths.iter().filter_map(|path| line(program, path)).collect();
         text.push_str(&format!("\n{}\n{}", heading(title), table(&lines)));
     }
     text.push_str(
-        "\nHelp on a command:  whizbang help dlq list
-More commands:      whizbang help all      (sagas, records, approvals, set-up)
-Try it out:         whizbang demo          (needs no database of yours)\n",
+        "\nCommand help:  whizbang help dlq list
+All commands:  whizbang help all      (sagas, audit log, approvals, setup)
+Try it out:    whizbang demo          (no database needed)\n",
     );
     if length == Length::Short {
-        return text + "Flags of every command: whizbang --help\n";
+        return text + "Global flags:  whizbang --help\n";
     }
-    text.push_str("\nEvery command takes these flags.\n");
+    text.push_str("\nThese flags apply to all commands.\n");
     let flags: Vec<&Arg> =
         program.get_arguments().filter(|arg| !is_of_clap(arg) && !arg.is_hide_set()).collect();
     text + &by_heading(&flags)
@@ -76,5 +76,5 @@ pub(super) fn every_command(program: &Command) -> String {
         }
         text.push('\n');
     }
-    text + "Help on a command: whizbang help dlq list\n"
+    text + "Command help: whizbang help dlq list\n"
 }

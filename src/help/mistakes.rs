@@ -22,7 +22,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
     let one = |kind| texts(error, kind).into_iter().next();
     let command = command(error);
     let meant = |kind| one(kind).map(|meant| format!("did you mean `{meant}`?"));
-    let flags = format!("see its flags with `{command} -h`");
+    let flags = format!("run `{command} -h` to list its flags");
     Some(match error.kind() {
         ErrorKind::InvalidSubcommand => {
             let word = one(ContextKind::InvalidSubcommand)?;
@@ -35,23 +35,23 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
             elsewhere(program, &word, printed::program(), &mut meant);
             let hint = match meant.as_slice() {
                 [] if command == printed::program() => {
-                    format!("see every command with {}", command!("help all"))
+                    format!("run {} to list all commands", command!("help all"))
                 }
-                [] => format!("see its commands with `{command} -h`"),
+                [] => format!("run `{command} -h` to list its commands"),
                 meant => format!("did you mean {}?", meant.join(" or ")),
             };
-            Error::usage(format!("there is no command `{command} {word}`")).hint(hint)
+            Error::usage(format!("unknown command `{command} {word}`")).hint(hint)
         }
         ErrorKind::UnknownArgument => {
             let word = one(ContextKind::InvalidArg)?;
             let hint = meant(ContextKind::SuggestedArg).unwrap_or(flags);
-            let what = if word.starts_with('-') { "has no flag" } else { "takes no further word, such as" };
+            let what = if word.starts_with('-') { "has no flag" } else { "got an unexpected argument:" };
             Error::usage(format!("`{command}` {what} {word}")).hint(hint)
         }
         ErrorKind::MissingRequiredArgument => {
             let missing = texts(error, ContextKind::InvalidArg).join(" and ");
             Error::usage(format!("`{command}` needs {}", plain(&missing)))
-                .hint(format!("see examples with `{command} -h`"))
+                .hint(format!("run `{command} -h` for examples"))
         }
         ErrorKind::InvalidValue => {
             let (flag, value) = (one(ContextKind::InvalidArg)?, one(ContextKind::InvalidValue)?);
@@ -68,7 +68,7 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
             let wrong = Error::usage(format!("{} cannot be '{value}': {}", name(&flag), error.source()?));
             match error.source()?.is::<MalformedId>() && !value.trim().is_empty() {
                 true => wrong.hint(format!(
-                    "to find the messages that have it: {}",
+                    "to search for messages that contain it, run {}",
                     command!("find {}", quote(&value))
                 )),
                 false => wrong,
@@ -77,10 +77,10 @@ fn explained(program: &Command, error: &clap::Error) -> Option<Error> {
         ErrorKind::ArgumentConflict => {
             let (flag, other) = (one(ContextKind::InvalidArg)?, one(ContextKind::PriorArg)?);
             if flag == other {
-                return Some(Error::usage(format!("{} may be given only once", name(&flag))));
+                return Some(Error::usage(format!("{} can only be used once", name(&flag))));
             }
-            Error::usage(format!("{} and {} exclude each other", name(&flag), name(&other)))
-                .hint("leave out one of them")
+            Error::usage(format!("{} and {} cannot be used together", name(&flag), name(&other)))
+                .hint("remove one of them")
         }
         _ => return None,
     })

@@ -25,7 +25,7 @@ const WIDTH: usize = 80;
 
 #[derive(Args, Clone, Debug)]
 pub struct Help {
-    /// The command, such as `dlq list`; `all` for a list of every command
+    /// The command, such as `dlq list`; `all` lists all commands
     #[arg(value_name = "COMMAND")]
     command: Vec<String>,
 }
@@ -72,9 +72,9 @@ fn heading(title: &str) -> String {
 
 fn unknown(words: &[&str], known: usize) -> Error {
     let above = words[..known].join(" ");
-    Error::usage(format!("there is no command '{}'", words[..=known].join(" "))).hint(match above.as_str() {
-        "" => format!("see every command with {}", command!("help all")),
-        above => format!("see which there are with {}", command!("help {above}")),
+    Error::usage(format!("unknown command '{}'", words[..=known].join(" "))).hint(match above.as_str() {
+        "" => format!("run {} to list all commands", command!("help all")),
+        above => format!("run {} to list the available commands", command!("help {above}")),
     })
 }
 

@@ -8,7 +8,7 @@ use super::{Length, WIDTH, heading};
 use crate::view::wrap;
 
 /// Global flags are listed only on the first page.
-const OF_EVERY_COMMAND: &str = "Flags of every command (output, connection, time limits): whizbang --help";
+const OF_EVERY_COMMAND: &str = "Global flags (output, connection, timeouts): whizbang --help";
 
 /// Renders the page of a command, which must already be built.
 pub(super) fn page(command: &mut Command, length: Length) -> String {

@@ -6,7 +6,7 @@ use clap::ValueEnum;
 
 use crate::domain::tools::amount::{Amount, InvalidAmount};
 
-/// What parts the whole from its fraction.
+/// The decimal separator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum DecimalMark {
     /// `1,228.98`
@@ -105,10 +105,13 @@ impl Column {
             (_, [one, other], _) => {
                 let ((first, mark), (line, differs)) =
                     if one.0 < other.0 { (one, other) } else { (other, one) };
-                Err((*line, format!("it has a {}, and line {first} a {}", differs.name(), mark.name())))
+                Err((
+                    *line,
+                    format!("this amount uses a {}, but line {first} uses a {}", differs.name(), mark.name()),
+                ))
             }
             (Some(given), [(line, mark)], _) if given != *mark => {
-                Err((*line, format!("it has a {}", mark.name())))
+                Err((*line, format!("this amount uses a {}", mark.name())))
             }
             (Some(mark), ..) => Ok(DetectedMark { mark, decided: None }),
             (None, [(line, mark)], open) => Ok(DetectedMark {
@@ -184,9 +187,12 @@ mod tests {
         );
         assert_eq!(
             column(&["68,61", "5", "1.5"], None),
-            Err("3: it has a decimal point, and line 1 a decimal comma".to_owned())
+            Err("3: this amount uses a decimal point, but line 1 uses a decimal comma".to_owned())
         );
-        assert_eq!(column(&["68,61"], Some(DecimalMark::Point)), Err("1: it has a decimal comma".to_owned()));
+        assert_eq!(
+            column(&["68,61"], Some(DecimalMark::Point)),
+            Err("1: this amount uses a decimal comma".to_owned())
+        );
     }
 
     #[test]

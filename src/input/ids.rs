@@ -92,7 +92,7 @@ fn json<R: BufRead>(
         let (line, message) = (first - 1 + error.line().max(1) as u64, error.to_string());
         // Drop serde's position, which is relative to the start of the JSON.
         let why = message.split(" at line ").next().unwrap_or_default();
-        let what = if error.is_io() { "the JSON cannot be read" } else { "the JSON is damaged" };
+        let what = if error.is_io() { "cannot read the JSON" } else { "invalid JSON" };
         refuse(&name, line, None, &format!("{what}: {why}"))
     };
     loop {
@@ -383,7 +383,7 @@ mod tests {
             assert_eq!(read(text.as_bytes()).unwrap(), (vec![A.parse().unwrap()], lines), "{text}");
         }
         for (text, why) in [
-            (format!("\n[\n\"{A}\",\n}}\n").into_bytes(), "ids.txt, line 4: the JSON is damaged: "),
+            (format!("\n[\n\"{A}\",\n}}\n").into_bytes(), "ids.txt, line 4: invalid JSON: "),
             (b"a\nM\xfcller".to_vec(), "ids.txt, line 2: the byte 0xFC"),
         ] {
             let message = read(&text).unwrap_err().to_string();

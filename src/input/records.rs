@@ -143,10 +143,10 @@ impl<R: BufRead> Records<R> {
 pub fn text(bytes: &[u8]) -> Result<&str, String> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let byte = bytes[error.valid_up_to()];
-        format!("the byte 0x{byte:02X} is not UTF-8: the text has another code page, such as Windows-1252; {SAVE_AS}")
+        format!("the byte 0x{byte:02X} is not UTF-8: the file uses another encoding, such as Windows-1252; {SAVE_AS}")
     })?;
     if text.contains('\0') {
-        return Err("it holds a NUL character".to_owned());
+        return Err("it contains a NUL character".to_owned());
     }
     Ok(text.trim_end_matches(['\r', '\n']))
 }
@@ -158,7 +158,7 @@ pub fn refuse(name: &str, line: u64, column: Option<&str>, why: &str) -> Error {
 }
 
 pub fn unreadable(name: &str, error: io::Error) -> Error {
-    Error::usage(format!("{name} cannot be read: {error}"))
+    Error::usage(format!("cannot read {name}: {error}"))
 }
 
 #[cfg(test)]

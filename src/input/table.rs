@@ -6,7 +6,7 @@ use std::io::BufRead;
 
 use super::limits::{COLUMNS, HEADING_BYTES, exceeded};
 use super::records::Records;
-use crate::domain::tools::text::abbreviate;
+use crate::domain::tools::text::{abbreviate, counted};
 use crate::error::Result;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,13 +53,13 @@ impl Heading {
                 break;
             }
             if records.record().len() > HEADING_BYTES {
-                return Err(records.refuse(None, &exceeded("the heading", HEADING_BYTES)));
+                return Err(records.refuse(None, &exceeded("the header", HEADING_BYTES)));
             }
             let line = records.text().map_err(|why| records.refuse(None, &why))?;
             let Some(heading) = Self::best(line, wanted) else { continue };
             if heading.count(wanted) == wanted.len() {
                 return match wanted.iter().find(|name| heading.has_twice(name)) {
-                    Some(name) => Err(records.refuse(Some(name), "the heading has it twice")),
+                    Some(name) => Err(records.refuse(Some(name), "the column appears twice in the header")),
                     None => Ok(heading),
                 };
             }
@@ -71,13 +71,13 @@ impl Heading {
             }
         }
         let Some((line, heading)) = likely else {
-            return Err(records.refuse(None, "the text is empty, and has no heading"));
+            return Err(records.refuse(None, "the input is empty and has no header"));
         };
         let missing: Vec<&str> =
             wanted.iter().filter(|name| heading.place(name).is_none()).copied().collect();
-        let why = format!("the heading has no column {}", missing.join(" and no column "));
+        let why = format!("the header has no column {}", missing.join(" and no column "));
         Err(super::records::refuse(records.name(), line, None, &why)
-            .hint(format!("its columns are: {}", abbreviate(&heading.names.join(", ")))))
+            .hint(format!("available columns: {}", abbreviate(&heading.names.join(", ")))))
     }
 
     /// Parses a heading, and returns it with the index of the first of `columns` that it contains.
@@ -146,7 +146,8 @@ impl Heading {
             fields.pop();
         }
         if fields.len() != self.names.len() {
-            return Err(format!("it has {} fields, the heading {}", fields.len(), self.names.len()));
+            let found = counted(fields.len(), "field", "fields");
+            return Err(format!("the row has {found}, but the header has {}", self.names.len()));
         }
         Ok(Some(fields))
     }
@@ -165,7 +166,7 @@ fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String
     let (mut fields, mut rest) = (Vec::new(), text);
     loop {
         if fields.len() == COLUMNS {
-            return Err(format!("it has more than {COLUMNS} fields"));
+            return Err(format!("the row has more than {COLUMNS} fields"));
         }
         if separator.spaced {
             rest = rest.strip_prefix(' ').unwrap_or(rest);
@@ -178,7 +179,7 @@ fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String
             let end = rest.find(separator.sign).unwrap_or(rest.len());
             let field = &rest[..end];
             if field.contains('"') {
-                return Err("a quotation mark stands within a field".to_owned());
+                return Err("unexpected quotation mark inside a field".to_owned());
             }
             fields.push((!field.is_empty()).then(|| field.to_owned()));
             &rest[end..]
@@ -186,7 +187,7 @@ fn split(text: &str, separator: Separator) -> Result<Vec<Option<String>>, String
         match end.strip_prefix(separator.sign) {
             Some(next) => rest = next,
             None if end.is_empty() => return Ok(fields),
-            None => return Err("something follows a field in quotes".to_owned()),
+            None => return Err("unexpected text after a quoted field".to_owned()),
         }
     }
 }
@@ -259,14 +260,17 @@ mod tests {
     #[test]
     fn table_errors_name_their_position() {
         for (text, why) in [
-            ("", "x.csv, line 1: the text is empty"),
-            ("Report\nid,note\n7,a\n", "x.csv, line 2: the heading has no column saga_id"),
-            ("saga_id,note\n7,1,5\n", "it has 3 fields, the heading 2"),
-            ("saga_id,note\n7\n", "it has 1 fields"),
-            ("Saga ID,SAGA_ID\n7,8\n", "x.csv, line 1, column saga_id: the heading has it twice"),
+            ("", "x.csv, line 1: the input is empty"),
+            ("Report\nid,note\n7,a\n", "x.csv, line 2: the header has no column saga_id"),
+            ("saga_id,note\n7,1,5\n", "the row has 3 fields, but the header has 2"),
+            ("saga_id,note\n7\n", "the row has 1 field,"),
+            (
+                "Saga ID,SAGA_ID\n7,8\n",
+                "x.csv, line 1, column saga_id: the column appears twice in the header",
+            ),
             ("saga_id,note\n7,\"b\n", "missing"),
-            ("saga_id,note\n7,a\"b\"\n", "within a field"),
-            ("saga_id,note\n7,\"a\"b\n", "follows a field"),
+            ("saga_id,note\n7,a\"b\"\n", "inside a field"),
+            ("saga_id,note\n7,\"a\"b\n", "after a quoted field"),
         ] {
             let message = read(text, &["saga_id"]).unwrap_err();
             assert!(message.contains(why), "{text}: {message}");

@@ -19,7 +19,7 @@ pub fn check(text: &str) -> Result<(), String> {
     if exact || matches!(text, "infinity" | "-infinity") {
         return Ok(());
     }
-    Err(format!("'{text}' may be read as several times; write {FORMS}"))
+    Err(format!("'{text}' is an ambiguous time; use {FORMS}"))
 }
 
 #[cfg(test)]

@@ -8,7 +8,7 @@ use encoding_rs::{Decoder, DecoderResult, UTF_16BE, UTF_16LE};
 pub const MARK: &[u8] = "\u{feff}".as_bytes();
 
 /// What to do about a text in another encoding.
-pub const SAVE_AS: &str = "save it again as UTF-8 (a spreadsheet calls it `CSV UTF-8`)";
+pub const SAVE_AS: &str = "save it as UTF-8 (`CSV UTF-8` in a spreadsheet)";
 
 /// Magic bytes of binary formats that people mistake for text.
 const NOT_PLAIN_TEXT: [(&[u8], &str); 6] = [
@@ -84,7 +84,7 @@ impl<R: Read> Read for Decoded<R> {
             self.source.consume(read);
             match result {
                 DecoderResult::Malformed(..) => {
-                    let why = format!("it is damaged UTF-16; {SAVE_AS}");
+                    let why = format!("it is invalid UTF-16; {SAVE_AS}");
                     return Err(io::Error::new(io::ErrorKind::InvalidData, why));
                 }
                 DecoderResult::InputEmpty if last => self.decoder = None,
@@ -128,7 +128,7 @@ mod tests {
             (&b"PK\x03\x04rest"[..], "workbook"),
             (b"\x1f\x8b\x08\0", "gzip"),
             (b"\xff\xfe\0\0a\0\0\0", "UTF-32"),
-            (b"\xff\xfea\0\0\xd8a\0", "damaged UTF-16"),
+            (b"\xff\xfea\0\0\xd8a\0", "invalid UTF-16"),
         ] {
             let message = read(bytes).unwrap_err().to_string();
             assert!(message.contains(what) && message.contains("UTF-8"), "{message}");

@@ -40,8 +40,8 @@ pub(super) async fn interruptible<T>(
         biased;
         done = &mut command => return Ok(done),
         () = signals::asked_to_stop() => Error::new(ExitStatus::Interrupted, "interrupted"),
-        () = limit => Error::new(ExitStatus::Timeout, "the time limit of the command ran out")
-            .hint("raise `--timeout` or narrow the question"),
+        () = limit => Error::new(ExitStatus::Timeout, "the command timed out")
+            .hint("raise `--timeout` or narrow the query"),
     };
     let operation = progress.operation();
     if progress.phase() == Phase::Committing {
@@ -59,14 +59,13 @@ pub(super) async fn interruptible<T>(
     }
     let error = match (progress.unfinished(), progress.phase(), operation) {
         (Some(Unfinished::Items(operation)), ..) => resumable(error, operation),
-        (Some(Unfinished::Repair), ..) => {
-            error.hint("run the same command again: it asks how far the repair came, and does nothing twice")
-        }
+        (Some(Unfinished::Repair), ..) => error
+            .hint("run the same command again; it checks the repair's progress and won't repeat any work"),
         (_, Phase::Committing, Some(operation)) => error.hint(format!(
-            "run {}: the change was being committed, and it is not known whether it was",
+            "the change may or may not have been committed; run {} to check",
             command!("audit show {operation}")
         )),
-        (.., Some(_)) => error.hint("note that nothing was changed: the transaction was rolled back"),
+        (.., Some(_)) => error.hint("the transaction was rolled back, so nothing was changed"),
         _ => error,
     };
     Err(Interruption { error, backends: progress.backends() })
@@ -75,9 +74,6 @@ pub(super) async fn interruptible<T>(
 /// Explains how to resume. Chunks are atomic, so a bulk operation continues after the last committed one.
 fn resumable(error: Error, operation: Uuid) -> Error {
     error
-        .hint(format!(
-            "go on with {}: what was committed stays done",
-            command!("operation resume {operation}")
-        ))
-        .hint(format!("or leave the rest undone with {}", command!("operation cancel {operation}")))
+        .hint(format!("committed work is kept; resume with {}", command!("operation resume {operation}")))
+        .hint(format!("or cancel the rest with {}", command!("operation cancel {operation}")))
 }

@@ -35,12 +35,13 @@ pub(super) fn run(
         Command::Message(message::Command::Show(show)) => show.run_fleet(&mut fleet),
         Command::Dlq(dlq::Command::Import(_)) => {
             let refusal = Error::usage("importing one file into each service would duplicate its messages")
-                .hint("choose the one service that the file belongs to");
+                .hint("choose the service that the file belongs to");
             Err(fleet.offer_each(refusal, &printed::Command::new(typed(&argv, &[]).join(" "))))
         }
         Command::Reconcile(_) => {
-            let refusal = Error::usage("`reconcile` needs --profile: even its dry run records findings")
-                .hint(format!("{} shows which services have stuck sagas", command!("saga stuck")));
+            let refusal =
+                Error::usage("`reconcile` needs --profile, because even a dry run records findings")
+                    .hint(format!("{} shows which services have stuck sagas", command!("saga stuck")));
             Err(fleet.offer_each(refusal, &printed::Command::new(typed(&argv, &[]).join(" "))))
         }
         _ if is_change(path) => propose(&mut fleet, &argv),
@@ -67,7 +68,7 @@ async fn run_line(argv: &[String], context: &mut Context<'_>) -> Result<Conclusi
 fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {
     // After `--`, a `--dry-run` would be read as an id, and the change would be made.
     if argv.iter().any(|word| word == "--") {
-        return Err(Error::usage("a change with --fleet takes no `--`").hint("leave it out"));
+        return Err(Error::usage("`--` cannot be used in a change with --fleet").hint("remove it"));
     }
     let mut dry_run = without(argv, &["--dry-run", "--plan-only", "--follow", "--report"], &[]);
     dry_run.push("--dry-run".to_owned());

@@ -132,13 +132,13 @@ fn welcome(error: Error, target: &ConnectTarget) -> Error {
     {
         return error;
     }
-    Error::new(ExitStatus::Unavailable, "no database is named, and there is none by default")
-        .hint(format!("name one: `{} --database-url postgres://USER@HOST/DATABASE`", program()))
+    Error::new(ExitStatus::Unavailable, "no database specified")
+        .hint(format!("specify one with `{} --database-url postgres://USER@HOST/DATABASE`", program()))
         .hint(format!(
-            "or for good: set WHIZBANG_DATABASE_URL, or write a profile (see {})",
+            "to make it permanent, set WHIZBANG_DATABASE_URL or add a profile (see {})",
             command!("help config")
         ))
-        .hint(format!("or try it out with {}, which needs no database of yours", command!("demo")))
+        .hint(format!("to try whizbang without a database, run {}", command!("demo")))
 }
 
 /// Logs each statement with its row count and duration for `-v`, and the driver's messages too for `-vv`.

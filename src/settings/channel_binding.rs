@@ -11,7 +11,7 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
         return Ok(());
     };
     let mut error = Error::config(format!(
-        "channel_binding from {} is not supported with this value, only disable, prefer",
+        "channel_binding from {} is not supported with this value; allowed values: disable, prefer",
         given.origin
     ));
     let in_variable = lookup.string_with("channel_binding").is_none();
@@ -22,7 +22,7 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
     if has_roots && lookup.value("sslmode").is_some_and(|mode| mode.value == "verify-full") {
         return Err(match in_variable {
             true => error,
-            false => error.hint("remove it: sslmode=verify-full makes sure of the server already"),
+            false => error.hint("remove it; sslmode=verify-full already verifies the server"),
         });
     }
     let better = match has_roots {
@@ -32,12 +32,12 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
     let Some(string) = lookup.string_with("channel_binding").or_else(|| lookup.string_with("sslmode")) else {
         let variables =
             better.join(" ").replace("sslmode", "PGSSLMODE").replace("sslrootcert", "PGSSLROOTCERT");
-        return Err(error.hint(format!("run `export {variables}`, which makes sure of the server instead")));
+        return Err(error.hint(format!("run `export {variables}` to verify the server instead")));
     };
     let old = |name: &&str| Some(format!("`{name}={}`", string.get(name)?));
     let old: Vec<String> = ["sslmode", "channel_binding"].iter().filter_map(old).collect();
     Err(error.hint(format!(
-        "write `{}` in place of {}, which makes sure of the server instead",
+        "use `{}` in place of {} to verify the server instead",
         string.written(better),
         old.join(" and ")
     )))

@@ -81,7 +81,7 @@ pub fn check(flags: &SettingsFlags, env: &Env) -> Vec<Finding> {
         let rules: Vec<&str> = settings.judge.shown().rules.iter().map(|rule| rule.name.as_str()).collect();
         if !rules.is_empty() {
             let message =
-                format!("errors are judged by these rules before the built-in ones: {}", rules.join(", "));
+                format!("these rules classify errors before the built-in rules apply: {}", rules.join(", "));
             findings.push(Finding::new(Severity::Fine, message));
         }
     }
@@ -92,9 +92,9 @@ fn target(settings: &Settings) -> String {
     let target = &settings.target;
     match &settings.profile {
         Some(profile) => {
-            format!("commands go to {target} (profile {}, from {})", profile.value, profile.origin)
+            format!("commands connect to {target} (profile {}, from {})", profile.value, profile.origin)
         }
-        None => format!("commands go to {target} (no profile)"),
+        None => format!("commands connect to {target} (no profile)"),
     }
 }
 
@@ -102,10 +102,10 @@ fn check_file(env: &Env) -> Option<Finding> {
     let path = config_path(env)?;
     let shown = env.display(&path);
     if !path.exists() {
-        return Some(Finding::new(Severity::Fine, format!("there is no configuration file {shown}")));
+        return Some(Finding::new(Severity::Fine, format!("no configuration file at {shown}")));
     }
     if is_exposed(&path) {
-        let message = format!("{shown} holds a password, and others may read it");
+        let message = format!("{shown} contains a password and is readable by other users");
         let mut finding = Finding::new(Severity::Warning, message);
         finding.remedies.push(format!("run `chmod 600 {shown}`"));
         return Some(finding);
@@ -132,15 +132,18 @@ fn check_invariants(configuration: &Configuration) -> Vec<Finding> {
     let names: Vec<_> = configuration.invariants.iter().filter_map(|known| known.name.as_deref()).collect();
     let mut findings = Vec::new();
     if !names.is_empty() {
-        findings
-            .push(Finding::new(Severity::Fine, format!("{shown} has the invariants {}", names.join(", "))));
+        findings.push(Finding::new(
+            Severity::Fine,
+            format!("{shown} defines these invariants: {}", names.join(", ")),
+        ));
     }
     for invariant in &configuration.invariants {
         for profile in invariant.profiles.iter().flatten() {
             if !is_demo(profile) && !configuration.profiles.contains_key(profile) {
                 let name = invariant.name.as_deref().unwrap_or_default();
-                let message =
-                    format!("invariant {name} in {shown} names the profile {profile}, which does not exist");
+                let message = format!(
+                    "invariant {name} in {shown} refers to the profile {profile}, which does not exist"
+                );
                 findings.push(Finding::new(Severity::Warning, message));
             }
         }
@@ -160,7 +163,7 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
             Some(profiles) => format!("{name} (only for {})", profiles.join(", ")),
             None => name.clone(),
         });
-        let message = format!("{shown} has sagas: {}", sagas.collect::<Vec<_>>().join(", "));
+        let message = format!("{shown} defines these sagas: {}", sagas.collect::<Vec<_>>().join(", "));
         findings.push(Finding::new(Severity::Fine, message));
     }
     if let Some(name) = &configuration.default_profile
@@ -168,12 +171,12 @@ fn check_profiles(flags: &SettingsFlags, env: &Env, configuration: &Configuratio
         && !configuration.profiles.contains_key(&name.value)
         && (flags.profile.is_some() || flags.database_url.is_some())
     {
-        let message = format!("default_profile in {shown} names `{}`, which does not exist", name.value);
+        let message = format!("default_profile in {shown} refers to `{}`, which does not exist", name.value);
         findings.push(Finding::new(Severity::Error, message));
     }
     for (what, name) in configuration.classification.profiles() {
         if !is_demo(name) && !configuration.profiles.contains_key(name) {
-            let message = format!("{what} in {shown} is for the profile `{name}`, which does not exist");
+            let message = format!("{what} in {shown} refers to the profile `{name}`, which does not exist");
             findings.push(Finding::new(Severity::Warning, message));
         }
     }

@@ -147,7 +147,7 @@ pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<F
         let conditions =
             keys.iter().filter(|(key, _)| !["name", "verdict", "profiles"].contains(&key.get_ref().as_ref()));
         if conditions.count() == 0 {
-            faults.push(Fault::new(at, format!("{path} has no condition, so it would decide everything")));
+            faults.push(Fault::new(at, format!("{path} has no condition, so it would match everything")));
         }
         let name = keys
             .iter()
@@ -155,11 +155,11 @@ pub(super) fn classify_problems(rules: &Spanned<DeValue<'_>>, faults: &mut Vec<F
             .and_then(|(_, value)| value.get_ref().as_str());
         let Some(name) = name.map(str::to_owned) else { return };
         if name.trim().is_empty() || name.chars().any(char::is_control) {
-            faults.push(Fault::new(at, format!("{path}.name is empty or has control characters")));
+            faults.push(Fault::new(at, format!("{path}.name is empty or contains control characters")));
         } else if RULES.iter().any(|rule| rule.name == name) {
             faults.push(Fault::new(at, format!("{path}: `{name}` is the name of a built-in rule")));
         } else if names.contains(&name) {
-            faults.push(Fault::new(at, format!("{path}: there is another rule `{name}`")));
+            faults.push(Fault::new(at, format!("{path}: duplicate rule name `{name}`")));
         }
         names.push(name);
     });
@@ -217,14 +217,14 @@ fn one<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(deserializer: D) -> 
 fn count<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<i32>, D::Error> {
     match i32::deserialize(deserializer)? {
         number if number > 0 => Ok(Some(number)),
-        _ => Err(serde::de::Error::custom("not a number above 0")),
+        _ => Err(serde::de::Error::custom("must be a number greater than 0")),
     }
 }
 
 fn ending<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<Verdict>, D::Error> {
     match one(deserializer)? {
         Some(verdict @ (Verdict::Quarantine | Verdict::Compensate)) => Ok(Some(verdict)),
-        _ => Err(serde::de::Error::custom("not quarantine or compensate")),
+        _ => Err(serde::de::Error::custom("must be quarantine or compensate")),
     }
 }
 
@@ -251,7 +251,7 @@ fn many<'de, D: Deserializer<'de>, T: FromStr<Err: Display>>(deserializer: D) ->
                 values.push(value);
             }
             if values.is_empty() {
-                return Err(serde::de::Error::custom("an empty list admits nothing"));
+                return Err(serde::de::Error::custom("an empty list matches nothing"));
             }
             Ok(values)
         }
@@ -266,7 +266,7 @@ impl<'de, T: FromStr<Err: Display>> Deserialize<'de> for Value<T> {
         let mut values = many(deserializer)?;
         match (values.pop(), values.is_empty()) {
             (Some(value), true) => Ok(Self(value)),
-            _ => Err(serde::de::Error::custom("a list in a list")),
+            _ => Err(serde::de::Error::custom("nested lists are not allowed")),
         }
     }
 }

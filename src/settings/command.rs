@@ -29,7 +29,7 @@ fn output_within(command: &str, origin: &Origin, env: &Env, limit: Duration) -> 
     process.arg("-c").arg(command).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
     process.env_clear().envs(env.variables());
     own_group(&mut process);
-    let mut child = process.spawn().map_err(|cause| failed("cannot be started").because(cause))?;
+    let mut child = process.spawn().map_err(|cause| failed("could not be started").because(cause))?;
     let outputs = (read_in_thread(child.stdout.take()), read_in_thread(child.stderr.take()));
 
     let deadline = Instant::now() + limit;
@@ -40,11 +40,11 @@ fn output_within(command: &str, origin: &Origin, env: &Env, limit: Duration) -> 
             Ok(None) => {
                 stop(&mut child);
                 return Err(with_complaint(
-                    failed(&format!("did not end within {}", humantime::format_duration(limit))),
+                    failed(&format!("timed out after {}", humantime::format_duration(limit))),
                     &outputs.1.recv_timeout(POLL).unwrap_or_default(),
                 ));
             }
-            Err(cause) => return Err(failed("cannot be waited for").because(cause)),
+            Err(cause) => return Err(failed("could not be monitored").because(cause)),
         }
     };
     // A process that the command left behind may hold the pipe open.
@@ -52,20 +52,20 @@ fn output_within(command: &str, origin: &Origin, env: &Env, limit: Duration) -> 
     let complaint = outputs.1.recv_timeout(left().min(Duration::from_secs(1))).unwrap_or_default();
     if !status.success() {
         let error = failed(&format!("failed ({status})"))
-            .hint("run that command in a shell: it should print the URL of the database and end with 0");
+            .hint("run the command in a shell; it should print the database URL and exit with 0");
         return Err(with_complaint(error, &complaint));
     }
     let Ok(output) = outputs.0.recv_timeout(left()) else {
         stop(&mut child);
-        return Err(failed("left a process behind that keeps its output open"));
+        return Err(failed("left a background process that is holding its output open"));
     };
     let Ok(output) = String::from_utf8(output) else {
-        return Err(failed("printed something that is not UTF-8"));
+        return Err(failed("printed invalid UTF-8"));
     };
     match output.trim() {
         "" => Err(with_complaint(failed("printed nothing"), &complaint)),
         url if url.contains('\n') => {
-            Err(failed("printed more than one line").hint("let it print the URL only"))
+            Err(failed("printed more than one line").hint("make it print only the URL"))
         }
         url => Ok(url.to_owned()),
     }
@@ -152,8 +152,8 @@ mod tests {
     #[test]
     fn a_command_that_hangs_is_ended_with_all_that_it_started() {
         let begun = Instant::now();
-        assert!(error_text("sleep 60 & sleep 60").contains("did not end within 500ms"));
-        assert!(error_text("sleep 60 & echo x").contains("left a process behind"));
+        assert!(error_text("sleep 60 & sleep 60").contains("timed out after 500ms"));
+        assert!(error_text("sleep 60 & echo x").contains("left a background process"));
         assert!(begun.elapsed() < Duration::from_secs(10));
     }
 }

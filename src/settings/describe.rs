@@ -128,7 +128,7 @@ fn server_options(options: &[(String, String)]) -> String {
 
 fn schemas(choice: &Scope) -> String {
     match choice {
-        Scope::Only => "the only one that has wh_outbox".to_owned(),
+        Scope::Only => "the only schema with wh_outbox".to_owned(),
         Scope::Named(schemas) => schemas.join(", "),
         Scope::All => "all".to_owned(),
     }

@@ -99,10 +99,10 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(
 ) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
     let duration = humantime::parse_duration(&text).map_err(|cause| {
-        serde::de::Error::custom(format!("not a duration ({cause}), write it as 30s or 2m"))
+        serde::de::Error::custom(format!("not a duration ({cause}), use a value such as 30s or 2m"))
     })?;
     if duration.is_zero() {
-        return Err(serde::de::Error::custom("a zero duration would mean no limit"));
+        return Err(serde::de::Error::custom("zero is not allowed because it would mean no limit"));
     }
     Ok(Some(duration))
 }
@@ -115,7 +115,7 @@ pub(super) fn load(env: &Env, problems: &mut Problems) -> Option<Configuration> 
         let shown = env.display(&path);
         problems.push(
             Error::config(format!("the configuration file {shown} does not exist"))
-                .hint("unset WHIZBANG_CONFIG, or let it name a file"),
+                .hint("unset WHIZBANG_CONFIG, or point it to an existing file"),
         );
         return None;
     }
@@ -275,7 +275,7 @@ fn profile_problems(table: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
     match (position("url"), position("url_command")) {
         (Some(first), Some(second)) => faults.push(Fault::new(
             first.max(second),
-            format!("{} has both url and url_command, only one is allowed", path),
+            format!("{} has both url and url_command; only one is allowed", path),
         )),
         (None, None) => {
             let at = table.iter().map(|(key, _)| key.span().start).min().unwrap_or(0);
@@ -314,7 +314,7 @@ pub(super) fn key_problem<T: for<'de> Deserialize<'de>>(
     let expected = || message.rsplit(", expected ").next().unwrap_or_default();
     if message.starts_with("unknown field") {
         let allowed = expected().trim_start_matches("one of ").to_owned();
-        faults.push(Fault::new(at, format!("unknown key `{path}`, allowed are {allowed}")));
+        faults.push(Fault::new(at, format!("unknown key `{path}`, expected one of {allowed}")));
     } else if message.starts_with("invalid type") {
         faults.push(wrong_type(at, &path, value.get_ref(), expected()));
     } else {

@@ -24,14 +24,12 @@ impl<T> FileSetting<T> {
     /// Returns the value, or fails if the file is unreadable. Use this for guards and anything else that must be
     /// correct.
     ///
-    /// `what` completes the sentence "it is not known ..".
+    /// `what` completes the sentence "cannot determine ..".
     pub fn known(&self, what: &str) -> Result<&T> {
         match &self.fault {
             None => Ok(&self.value),
-            Some(fault) => Err(Error::config(format!("it is not known {what}: {fault}")).hint(format!(
-                "mend the configuration file; {} says what is wrong",
-                command!("config check")
-            ))),
+            Some(fault) => Err(Error::config(format!("cannot determine {what}: {fault}"))
+                .hint(format!("fix the configuration file; run {} for details", command!("config check")))),
         }
     }
 

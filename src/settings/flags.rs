@@ -11,37 +11,37 @@ use crate::domain::tools::time_input::parse_duration;
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Connection")]
 pub struct SettingsFlags {
-    /// URL or other connection string of the database [env: WHIZBANG_DATABASE_URL, DATABASE_URL, PG*]
+    /// Database URL or connection string [env: WHIZBANG_DATABASE_URL, DATABASE_URL, PG*]
     #[arg(long, global = true, value_name = "URL", hide_env_values = true)]
     pub database_url: Option<String>,
-    /// Profile of the configuration file [env: WHIZBANG_PROFILE]
+    /// Configuration profile to use [env: WHIZBANG_PROFILE]
     #[arg(long, global = true, value_name = "NAME")]
     pub profile: Option<String>,
-    /// Ask all profiles of this fleet at once; a change prints its command for each
+    /// Query all profiles in this fleet; for changes, print one command per profile
     #[arg(long, global = true, value_name = "NAME")]
     pub fleet: Option<String>,
-    /// Schema of the service; reads take it repeatedly [env: WHIZBANG_SCHEMA]
+    /// Service schema; repeatable for read-only commands [env: WHIZBANG_SCHEMA]
     #[arg(long = "schema", global = true, value_name = "NAME")]
     pub schemas: Vec<String>,
-    /// Read every service of the database
+    /// Read all services in the database
     #[arg(long, global = true, conflicts_with = "schemas")]
     pub all_schemas: bool,
     /// Read only the rows that row-level security shows this role, and mark results as partial [env: WHIZBANG_PARTIAL_VIEW]
     #[arg(long, global = true)]
     pub partial_view: bool,
-    /// Time limit of the whole command
+    /// Timeout for the whole command
     #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
     pub timeout: Option<Duration>,
-    /// Time limit of one statement [default: 30s]
+    /// Timeout for each statement [default: 30s]
     #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
     pub statement_timeout: Option<Duration>,
     /// How long to wait for a lock [default: 2s]
     #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
     pub lock_timeout: Option<Duration>,
-    /// How long to wait for each address of a server [default: 10s]
+    /// Connection timeout for each server address [default: 10s]
     #[arg(long, global = true, value_name = "DURATION", value_parser = parse_duration)]
     pub connect_timeout: Option<Duration>,
-    /// Who acts, for the record [env: WHIZBANG_ACTOR] [default: OS user at this host]
+    /// Name to record in the audit log [env: WHIZBANG_ACTOR] [default: OS user at this host]
     #[arg(long, global = true, value_name = "NAME")]
     pub actor: Option<String>,
 }

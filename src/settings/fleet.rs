@@ -28,7 +28,7 @@ pub fn fleet_profiles(name: &str, env: &Env) -> Result<Vec<String>> {
         return Ok(fleet.profiles);
     }
     let known: Vec<String> = fleets.into_keys().collect();
-    Err(Error::config(format!("there is no fleet `{name}`")).hint(match known.is_empty() {
+    Err(Error::config(format!("unknown fleet `{name}`")).hint(match known.is_empty() {
         true => format!(
             "add `[fleet.{name}]` with `profiles = [\"orders\", \"payments\"]` to the configuration file"
         ),
@@ -57,9 +57,9 @@ pub(super) fn problems(fleets: &DeTable<'_>, known: &[&str], faults: &mut Vec<Fa
         }
         for (index, profile) in profiles.iter().enumerate() {
             if profiles[..index].contains(profile) {
-                faults.push(Fault::new(at, format!("{path} names the profile `{profile}` twice")));
+                faults.push(Fault::new(at, format!("{path} lists the profile `{profile}` twice")));
             } else if !known.iter().chain(&DEMO_PROFILES).any(|known| known == profile) {
-                faults.push(Fault::new(at, format!("{path} names the unknown profile `{profile}`")));
+                faults.push(Fault::new(at, format!("{path} lists an unknown profile `{profile}`")));
             }
         }
     }

@@ -14,7 +14,7 @@ pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
     humantime::parse_duration(text).map_err(|cause| {
         Error::config(format!("{variable} is not a duration"))
             .because(cause)
-            .hint("write a number with a unit, such as 30s, 500ms or 2m")
+            .hint("use a number with a unit, such as 30s, 500ms or 2m")
     })
 }
 
@@ -22,7 +22,7 @@ pub(super) fn duration(variable: &str, text: &str) -> Result<Duration> {
 pub(super) fn refuse_zero(given: &Sourced<Duration>) -> Result<()> {
     match given.value.is_zero() {
         true => Err(invalid_value(&given.origin, format!("the duration from {} is zero", given.origin))
-            .hint("give a duration above zero: there is no running without a limit")),
+            .hint("use a duration greater than zero; timeouts cannot be disabled")),
         false => Ok(()),
     }
 }
@@ -32,8 +32,8 @@ pub(super) fn refuse_beyond_server(given: &Sourced<Duration>) -> Result<()> {
     match given.value.as_millis() > 0 && given.value <= LONGEST {
         true => Ok(()),
         false => {
-            Err(invalid_value(&given.origin, format!("the limit from {} is out of range", given.origin))
-                .hint("give a duration from 1ms to 24days"))
+            Err(invalid_value(&given.origin, format!("the timeout from {} is out of range", given.origin))
+                .hint("use a duration from 1ms to 24days"))
         }
     }
 }
@@ -43,7 +43,7 @@ pub(super) fn refuse_bad_name(what: &str, given: &str, origin: &Origin) -> Resul
         return Err(invalid_value(origin, format!("the {what} from {origin} is empty")));
     }
     if escape_terminal(given) != given {
-        return Err(invalid_value(origin, format!("the {what} from {origin} has control characters")));
+        return Err(invalid_value(origin, format!("the {what} from {origin} contains control characters")));
     }
     Ok(())
 }

@@ -75,7 +75,7 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
             faults.push(Fault::new(at, format!("invariant.name is {wrong}")));
         }
         if !names.insert(name.to_string()) {
-            faults.push(Fault::new(at, format!("a second invariant has the name {name}")));
+            faults.push(Fault::new(at, format!("duplicate invariant name {name}")));
         }
     }
 }

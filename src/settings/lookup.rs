@@ -52,9 +52,11 @@ impl<'a> Lookup<'a> {
         for string in &self.strings {
             for name in string.value.names().filter(|name| find(name).is_none()) {
                 problems.push(
-                    Error::config(format!("unknown parameter `{name}` in the URL from {}", string.origin)).hint(
-                        "remove it, or use libpq's name: in a URL, parameters of other drivers (Timeout, Pooling, ..) have no meaning",
-                    ),
+                    Error::config(format!("unknown parameter `{name}` in the URL from {}", string.origin))
+                        .hint(
+                            "remove it or use the libpq name; other drivers' parameters (such as Timeout or \
+                         Pooling) don't work in a URL",
+                        ),
                 );
             }
         }
@@ -66,7 +68,7 @@ impl<'a> Lookup<'a> {
                 Treatment::Only { allowed, .. } if allowed.contains(&given.value.as_str()) => {}
                 Treatment::Only { allowed, hint } => problems.push(
                     Error::config(format!(
-                        "{} from {origin} is not supported with this value, only {}",
+                        "{} from {origin} is not supported with this value; allowed values: {}",
                         parameter.name,
                         allowed.join(", ")
                     ))

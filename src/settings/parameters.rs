@@ -48,13 +48,13 @@ const fn refused(name: &'static str, variable: Option<&'static str>, hint: &'sta
     Parameter { name, variable, treatment: Treatment::Refused { hint } }
 }
 
-const NO_GSS: &str = "use TLS: GSSAPI is not supported";
+const NO_GSS: &str = "use TLS; GSSAPI is not supported";
 const NO_REVOCATION: &str =
-    "remove it: revocation lists are not consulted, so the connection would be weaker than asked";
-const NO_AUTH_LIST: &str = "remove it: the server's choice of authentication cannot be restricted here";
+    "remove it; revocation lists are not checked, so the connection would be less secure than requested";
+const NO_AUTH_LIST: &str = "remove it; whizbang cannot restrict the server's authentication method";
 
-const NO_SCRAM_KEY: &str = "give the password instead, in PGPASSWORD or ~/.pgpass";
-const NO_OAUTH: &str = "log in by password or certificate: OAuth is not supported";
+const NO_SCRAM_KEY: &str = "put the password in PGPASSWORD or ~/.pgpass";
+const NO_OAUTH: &str = "log in with a password or certificate; OAuth is not supported";
 
 pub(super) const PARAMETERS: &[Parameter] = &[
     used("host", "PGHOST"),
@@ -96,19 +96,24 @@ pub(super) const PARAMETERS: &[Parameter] = &[
         &["TLSv1", "TLSv1.1", "TLSv1.2"],
         NO_TLS_13,
     ),
-    only("sslsni", Some("PGSSLSNI"), &["1"], "remove it: the host's name is always sent"),
+    only("sslsni", Some("PGSSLSNI"), &["1"], "remove it; the host name is always sent"),
     only(
         "sslnegotiation",
         Some("PGSSLNEGOTIATION"),
         &["postgres"],
-        "remove it: direct negotiation is not supported",
+        "remove it; direct negotiation is not supported",
     ),
-    only("sslcertmode", Some("PGSSLCERTMODE"), &["allow"], "remove it: the server decides whether it asks"),
+    only(
+        "sslcertmode",
+        Some("PGSSLCERTMODE"),
+        &["allow"],
+        "remove it; the server decides whether to request a certificate",
+    ),
     only(
         "replication",
         None,
         &["false", "off", "no", "0"],
-        "remove it: replication connections have no use here",
+        "remove it; whizbang doesn't use replication connections",
     ),
     refused("sslpassword", None, "use a private key without a passphrase"),
     refused("sslcrl", Some("PGSSLCRL"), NO_REVOCATION),
@@ -116,24 +121,24 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     refused(
         "ssl_max_protocol_version",
         Some("PGSSLMAXPROTOCOLVERSION"),
-        "remove it: the highest version is always used",
+        "remove it; the highest version is always used",
     ),
-    refused("requirepeer", Some("PGREQUIREPEER"), "remove it: the owner of a socket cannot be checked here"),
+    refused("requirepeer", Some("PGREQUIREPEER"), "remove it; whizbang cannot check the owner of a socket"),
     refused("require_auth", Some("PGREQUIREAUTH"), NO_AUTH_LIST),
     refused("requiressl", Some("PGREQUIRESSL"), "use sslmode=require or PGSSLMODE=require"),
     only(
         "min_protocol_version",
         Some("PGMINPROTOCOLVERSION"),
         &["3.0"],
-        "remove it: the protocol is version 3.0",
+        "remove it; whizbang uses protocol version 3.0",
     ),
     only(
         "max_protocol_version",
         Some("PGMAXPROTOCOLVERSION"),
         &["3.0", "3.2", "latest"],
-        "remove it: the protocol is version 3.0",
+        "remove it; whizbang uses protocol version 3.0",
     ),
-    refused("sslkeylogfile", None, "remove it: the keys of a session are written nowhere"),
+    refused("sslkeylogfile", None, "remove it; session keys are never logged"),
     refused("scram_client_key", None, NO_SCRAM_KEY),
     refused("scram_server_key", None, NO_SCRAM_KEY),
     refused("oauth_issuer", None, NO_OAUTH),
@@ -142,8 +147,7 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     refused("oauth_scope", None, NO_OAUTH),
 ];
 
-const NO_TLS_13: &str =
-    "remove it: TLS 1.2 is the lowest version, and a higher limit cannot be enforced here";
+const NO_TLS_13: &str = "remove it; the minimum is TLS 1.2, and whizbang cannot enforce a higher one";
 
 pub(super) fn find(name: &str) -> Option<&'static Parameter> {
     PARAMETERS.iter().find(|parameter| parameter.name == name)

@@ -30,12 +30,12 @@ pub(super) fn find(
     let shown = env.display(&path);
     let Ok(metadata) = std::fs::metadata(&path) else { return None };
     if !metadata.is_file() {
-        notes.push(format!("the password file {shown} is ignored: it is not a plain file"));
+        notes.push(format!("the password file {shown} is ignored because it is not a regular file"));
         return None;
     }
     if is_open_to_others(&metadata) {
         notes.push(format!(
-            "the password file {shown} is ignored: others may read it; run `chmod 600 {shown}`"
+            "the password file {shown} is ignored because other users can read it; run `chmod 600 {shown}`"
         ));
         return None;
     }

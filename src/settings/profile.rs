@@ -87,7 +87,9 @@ fn choose(flags: &SettingsFlags, env: &Env, configuration: Option<&Configuration
 /// The choice made by flags or `WHIZBANG_*` variables, which override the configuration file.
 fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
     match (&flags.database_url, &flags.profile) {
-        (Some(_), Some(_)) => return Err(Error::usage("--database-url and --profile exclude each other")),
+        (Some(_), Some(_)) => {
+            return Err(Error::usage("--database-url and --profile cannot be used together"));
+        }
         (Some(url), None) => {
             return Ok(Some(SourceChoice::Url(Sourced::new(url.clone(), Origin::Flag("--database-url")))));
         }
@@ -98,7 +100,7 @@ fn named(flags: &SettingsFlags, env: &Env) -> Result<Option<SourceChoice>> {
     }
     match (variable(env, "WHIZBANG_DATABASE_URL"), variable(env, "WHIZBANG_PROFILE")) {
         (Some(_), Some(_)) => Err(Error::config("WHIZBANG_DATABASE_URL and WHIZBANG_PROFILE are both set")
-            .hint("unset one of them, or say --profile or --database-url")),
+            .hint("unset one of them, or pass --profile or --database-url")),
         (Some(url), None) => Ok(Some(SourceChoice::Url(url))),
         (None, Some(name)) => Ok(Some(SourceChoice::Profile(name))),
         (None, None) => Ok(None),
@@ -135,7 +137,7 @@ fn find(
 }
 
 fn unknown(name: &Sourced<String>, configuration: &Configuration, shown: Option<String>, env: &Env) -> Error {
-    let error = Error::config(format!("there is no profile `{}`, which {} names", name.value, name.origin));
+    let error = Error::config(format!("unknown profile `{}` (from {})", name.value, name.origin));
     match shown {
         Some(file) if configuration.profiles.is_empty() => error.hint(format!("add a profile to {file}")),
         Some(file) => {
@@ -143,7 +145,7 @@ fn unknown(name: &Sourced<String>, configuration: &Configuration, shown: Option<
             error.hint(format!("use one of {} from {file}", names.join(", ")))
         }
         None => match file::config_path(env) {
-            Some(path) => error.hint(format!("write [profile.{}] into {}", name.value, env.display(&path))),
+            Some(path) => error.hint(format!("add [profile.{}] to {}", name.value, env.display(&path))),
             None => error.hint("set WHIZBANG_CONFIG to a configuration file"),
         },
     }
@@ -164,7 +166,7 @@ fn url_of(profile: &Profile, env: &Env) -> Result<String> {
         (Some(url), None) => Ok(url.clone()),
         // The command might prompt for a password, and the user has only pressed Tab.
         (None, Some(_)) if env.var(ASKS_FOR_COMPLETIONS).is_some() => {
-            Err(Error::config("a url_command is not run for completions"))
+            Err(Error::config("url_command is not run for completions"))
         }
         (None, Some(command)) => command::output(command, &profile.origin, env),
         _ => Err(Error::config(format!("{} must have either url or url_command", profile.origin))),

@@ -310,7 +310,7 @@ impl Inputs<'_> {
         let flags = self.flags;
         if flags.all_schemas {
             if !flags.schemas.is_empty() {
-                return Err(Error::usage("--schema and --all-schemas exclude each other"));
+                return Err(Error::usage("--schema and --all-schemas cannot be used together"));
             }
             return Ok(Sourced::new(Scope::All, Origin::Flag("--all-schemas")));
         }

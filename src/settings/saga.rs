@@ -115,17 +115,17 @@ impl CallFile {
         let has =
             |place: &str| self.command.iter().flatten().skip(1).any(|argument| argument.contains(place));
         match (&self.sql, &self.command) {
-            (Some(_), Some(_)) => return Some("has both sql and command, only one is allowed".to_owned()),
+            (Some(_), Some(_)) => return Some("has both sql and command; only one is allowed".to_owned()),
             (None, None) => return Some("has neither sql nor command".to_owned()),
-            (Some(sql), None) if sql.trim().is_empty() => return Some("has an empty sql".to_owned()),
+            (Some(sql), None) if sql.trim().is_empty() => return Some("has an empty sql value".to_owned()),
             (Some(sql), None) if !sql.contains("$1") => {
-                return Some("has an sql without $1, the saga's id".to_owned());
+                return Some("has sql that doesn't use $1 (the saga id)".to_owned());
             }
             (Some(_), None) => return None,
             (None, Some(command)) => {
                 let program = command.first().map_or("", String::as_str);
                 if program.trim().is_empty() || program.contains(SAGA_ID) || program.contains(REPAIR_KEY) {
-                    return Some("has a command that does not begin with the name of a program".to_owned());
+                    return Some("has a command that does not start with a program name".to_owned());
                 }
             }
         }
@@ -135,7 +135,9 @@ impl CallFile {
         match (changes, has(REPAIR_KEY)) {
             // Without the key, the receiver cannot tell a retry from a second repair.
             (true, false) => Some(format!("has a command without {REPAIR_KEY} in its arguments")),
-            (false, true) => Some(format!("has {REPAIR_KEY} in its arguments, which a probe does not have")),
+            (false, true) => {
+                Some(format!("has {REPAIR_KEY} in its arguments, which is not available to probes"))
+            }
             _ => None,
         }
     }
@@ -147,7 +149,7 @@ pub(super) fn problems(sagas: &DeTable<'_>, profiles: &[&str], faults: &mut Vec<
         let (at, path) = (name.span().start, format!("saga.{}", name.get_ref()));
         let plain = |c: char| c.is_alphanumeric() || "-_.".contains(c);
         if name.get_ref().is_empty() || !name.get_ref().chars().all(plain) {
-            faults.push(Fault::new(at, "the name of a saga is letters, digits, `-`, `_` and `.`"));
+            faults.push(Fault::new(at, "a saga name can only contain letters, digits, `-`, `_` and `.`"));
         }
         let DeValue::Table(keys) = saga.get_ref() else {
             faults.push(wrong_type(at, &path, saga.get_ref(), "a table"));
@@ -217,14 +219,14 @@ fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
         wrong.push(format!("has the state `{state}` in both compensating and compensation_failed"));
     }
     if file.steps.as_deref().is_some_and(|steps| !steps.contains("$1")) {
-        wrong.push("has a query of its steps without $1, the saga's id".to_owned());
+        wrong.push("has a steps query that doesn't use $1 (the saga id)".to_owned());
     }
     if file.steps.is_none() && !file.expected_steps.is_empty() {
-        wrong.push("has expected_steps, but no query that tells its steps".to_owned());
+        wrong.push("has expected_steps, but no steps query".to_owned());
     }
     let unknown = |name: &&String| !profiles.contains(&name.as_str());
     if let Some(name) = file.profiles.iter().flatten().find(unknown) {
-        wrong.push(format!("is for the profile `{name}`, which does not exist"));
+        wrong.push(format!("refers to the profile `{name}`, which does not exist"));
     }
     wrong
 }

@@ -15,14 +15,14 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Option<Sourced<S
     // sqlx always adds PGOPTIONS, so the URL's options cannot replace them as they do in libpq.
     if env.var("PGOPTIONS").is_some_and(|other| other != given.value) {
         return Err(Error::config(format!("options from {} and PGOPTIONS differ", given.origin))
-            .hint("unset PGOPTIONS, or take the options out of the URL"));
+            .hint("unset PGOPTIONS, or remove the options from the URL"));
     }
     let options = parse(&given.value).ok_or_else(|| invalid_options(&given.origin))?;
     Ok(Some(Sourced::new(options, given.origin)))
 }
 
 fn invalid_options(origin: &Origin) -> Error {
-    Error::config(format!("options from {origin} are not settings of a session"))
+    Error::config(format!("options from {origin} are not valid session settings"))
         .hint("write each as `-c name=value` or `--name=value`")
 }
 

@@ -70,11 +70,10 @@ impl WantedServer {
         };
         match Self::ALL.into_iter().find(|wanted| wanted.name() == given.value) {
             Some(wanted) => Ok(Sourced::new(wanted, given.origin)),
-            None => Err(Error::config(format!(
-                "target_session_attrs from {} is none of libpq's values",
-                given.origin
-            ))
-            .hint(format!("use one of {}", Self::ALL.map(Self::name).join(", ")))),
+            None => {
+                Err(Error::config(format!("target_session_attrs from {} has an invalid value", given.origin))
+                    .hint(format!("use one of {}", Self::ALL.map(Self::name).join(", "))))
+            }
         }
     }
 }
@@ -91,10 +90,8 @@ pub(super) fn shuffled(lookup: &Lookup<'_>) -> Result<Sourced<bool>> {
     match given.value.as_str() {
         "random" => Ok(Sourced::new(true, given.origin)),
         "disable" => Ok(Sourced::new(false, given.origin)),
-        _ => {
-            Err(Error::config(format!("load_balance_hosts from {} is none of libpq's values", given.origin))
-                .hint("use disable or random"))
-        }
+        _ => Err(Error::config(format!("load_balance_hosts from {} has an invalid value", given.origin))
+            .hint("use disable or random")),
     }
 }
 
@@ -112,21 +109,21 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env) -> Result<Vec<Server>> {
     let count = hosts.value.len();
     if let Some(addresses) = addresses.as_ref().filter(|addresses| addresses.value.len() != count) {
         return Err(Error::config(format!(
-            "host from {} and hostaddr from {} name {count} and {} servers",
+            "host from {} and hostaddr from {} have different lengths ({count} and {})",
             hosts.origin,
             addresses.origin,
             addresses.value.len()
         ))
-        .hint("give one address for each host"));
+        .hint("specify one address for each host"));
     }
     if ports.value.len() != 1 && ports.value.len() != count {
         return Err(Error::config(format!(
-            "host from {} and port from {} name {count} and {} servers",
+            "host from {} and port from {} have different lengths ({count} and {})",
             hosts.origin,
             ports.origin,
             ports.value.len()
         ))
-        .hint("give one port for all hosts, or one for each"));
+        .hint("specify one port for all hosts, or one for each"));
     }
     let Sourced { value: names, origin } = hosts;
     let server = |(at, name): (usize, String)| {
@@ -155,7 +152,7 @@ fn ports(lookup: &Lookup<'_>) -> Result<Sourced<Vec<u16>>> {
         Some(ports) => Ok(Sourced::new(ports, given.origin)),
         // Never show the value: it may be part of a password that was not URL-encoded.
         None => Err(Error::config(format!("the port from {} is not a number from 1 to 65535", given.origin))
-            .hint("write the port behind the host, as in db.example:5432; in a password encode : as %3A and / as %2F")),
+            .hint("put the port after the host, as in db.example:5432; in a password, encode : as %3A and / as %2F")),
     }
 }
 
@@ -163,15 +160,15 @@ fn address(at: usize, addresses: &Sourced<Vec<String>>) -> Result<Option<Sourced
     let Some(text) = addresses.value.get(at).filter(|text| !text.is_empty()) else { return Ok(None) };
     match text.parse() {
         Ok(address) => Ok(Some(Sourced::new(address, addresses.origin.clone()))),
-        Err(_) => Err(Error::config(format!("hostaddr from {} is no IP address", addresses.origin))
-            .hint("give names as host, or in PGHOST")),
+        Err(_) => Err(Error::config(format!("hostaddr from {} is not an IP address", addresses.origin))
+            .hint("put host names in host or PGHOST")),
     }
 }
 
 fn host(given: Sourced<String>, address: Option<&Sourced<IpAddr>>) -> Result<Sourced<Host>> {
     if given.value.starts_with('@') {
         return Err(Error::config(format!("the host from {} is an abstract socket", given.origin))
-            .hint("use the folder of a socket, or a host name"));
+            .hint("use a socket directory or a host name"));
     }
     refuse_unprintable("host", &given)?;
     Ok(match address {
@@ -188,7 +185,7 @@ fn default_host(env: &Env, port: u16) -> Sourced<Host> {
     let socket = format!(".s.PGSQL.{port}");
     match env.socket_folders().iter().find(|folder| folder.join(&socket).exists()) {
         Some(folder) => {
-            Sourced::new(Host::Socket(folder.clone()), Origin::Derived("a server's socket is there"))
+            Sourced::new(Host::Socket(folder.clone()), Origin::Derived("a server socket was found there"))
         }
         None => Sourced::new(Host::Tcp("localhost".to_owned()), Origin::Default),
     }

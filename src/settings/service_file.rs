@@ -32,13 +32,13 @@ pub(super) fn read(
         }
     }
     let looked: Vec<_> = files.iter().map(|path| env.display(path)).collect();
-    Err(Error::config(format!("there is no service `{}`, which {} names", service.value, service.origin))
+    Err(Error::config(format!("unknown service `{}` (from {})", service.value, service.origin))
         .hint(format!(
-            "write a section [{}] into {}",
+            "add a [{}] section to {}",
             service.value,
             looked.first().map_or("a file", String::as_str)
         ))
-        .hint("let PGSERVICEFILE name the file, where it is elsewhere"))
+        .hint("if the file is somewhere else, set PGSERVICEFILE to its path"))
 }
 
 fn files(file: Option<&str>, env: &Env) -> Vec<PathBuf> {
@@ -79,14 +79,14 @@ fn section(text: &str, name: &str, shown: &str) -> Result<Option<ConnectionStrin
         }
         let wrong = |what: &str| Error::config(format!("{shown}, line {number}: {what}"));
         let Some((key, value)) = line.split_once('=') else {
-            return Err(wrong("this is no `key=value`")
-                .hint("write parameters as `host=db.example`; lists of an LDAP server are not read"));
+            return Err(wrong("expected `key=value`")
+                .hint("write parameters as `host=db.example`; LDAP lookups are not supported"));
         };
         if key == "service" || key == "servicefile" {
-            return Err(wrong("a service cannot name another").hint("write its parameters here"));
+            return Err(wrong("a service cannot refer to another service").hint("copy its parameters here"));
         }
         if parameters::find(key).is_none() {
-            return Err(wrong("this is no parameter of libpq").hint("write no space around the `=`"));
+            return Err(wrong("unknown libpq parameter").hint("don't put spaces around the `=`"));
         }
         found.push((key.to_owned(), value.to_owned()));
     }

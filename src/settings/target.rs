@@ -61,7 +61,7 @@ impl ConnectTarget {
     /// Pins the target to a resolved address.
     #[must_use]
     pub fn at(mut self, address: IpAddr) -> Self {
-        self.server.address = Some(Sourced::new(address, Origin::Derived("the host's name")));
+        self.server.address = Some(Sourced::new(address, Origin::Derived("the host name")));
         self
     }
 
@@ -135,7 +135,7 @@ impl ConnectTarget {
             }
             (SslMode::Disable, _) => "not encrypted",
             (SslMode::Allow | SslMode::Prefer, _) => {
-                "encrypted where the server can; the server is not verified"
+                "encrypted if the server supports it; the server is not verified"
             }
             (SslMode::Require, _) => "encrypted; the server is not verified",
             (SslMode::VerifyCa | SslMode::VerifyFull, SslMode::VerifyFull) => {
@@ -225,13 +225,13 @@ fn mixed_origins_note(server: &Server) -> Option<String> {
 fn user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {
     let os_user = || env.os_user().map(|name| Sourced::new(name.to_owned(), Origin::OsUser));
     let user = lookup.value("user").or_else(os_user).ok_or_else(|| {
-        Error::config("no user is given, and the operating system knows no name for the one who runs this")
-            .hint("name the user in the URL or in PGUSER")
+        Error::config("no user specified, and the current OS user has no name")
+            .hint("specify the user in the URL or in PGUSER")
     })?;
     refuse_unprintable("user", &user)?;
     if user.value.chars().any(breaks_login) {
         return Err(Error::config(format!(
-            "the user from {} has characters that cannot log in",
+            "the user from {} contains characters that are not supported for login",
             user.origin
         ))
         .hint("use a role with a plain name"));
@@ -251,11 +251,11 @@ fn breaks_login(character: char) -> bool {
 fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<String>> {
     let database = lookup
         .value("dbname")
-        .unwrap_or_else(|| Sourced::new(user.value.clone(), Origin::Derived("the user's name")));
+        .unwrap_or_else(|| Sourced::new(user.value.clone(), Origin::Derived("the user name")));
     // psql takes a whole connection string in place of the name; that could hold a password.
     if database.value.contains("://") || database.value.contains('=') {
         return Err(Error::config(format!("the database from {} is a connection string", database.origin))
-            .hint("give connection strings in --database-url, WHIZBANG_DATABASE_URL or DATABASE_URL"));
+            .hint("put connection strings in --database-url, WHIZBANG_DATABASE_URL or DATABASE_URL"));
     }
     refuse_unprintable("database", &database)?;
     Ok(database)
@@ -263,7 +263,7 @@ fn database(lookup: &Lookup<'_>, user: &Sourced<String>) -> Result<Sourced<Strin
 
 pub(super) fn refuse_unprintable(name: &str, given: &Sourced<String>) -> Result<()> {
     if escape_terminal(&given.value) != given.value {
-        return Err(Error::config(format!("the {name} from {} has control characters", given.origin)));
+        return Err(Error::config(format!("the {name} from {} contains control characters", given.origin)));
     }
     Ok(())
 }

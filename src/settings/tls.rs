@@ -39,7 +39,7 @@ impl SslMode {
 
     fn parse(given: &Sourced<String>) -> Result<Self> {
         Self::ALL.into_iter().find(|mode| mode.name() == given.value).ok_or_else(|| {
-            Error::config(format!("sslmode from {} is none of libpq's modes", given.origin))
+            Error::config(format!("sslmode from {} has an invalid value", given.origin))
                 .hint("use one of disable, allow, prefer, require, verify-ca, verify-full")
         })
     }
@@ -82,7 +82,7 @@ impl Tls {
     /// As in libpq, a socket uses no TLS, whatever was requested.
     pub fn on_socket() -> Self {
         Self {
-            mode: Sourced::new(SslMode::Disable, Origin::Derived("a socket has no TLS")),
+            mode: Sourced::new(SslMode::Disable, Origin::Derived("Unix sockets don't use TLS")),
             roots: None,
             client_certificate: None,
             client_key: None,
@@ -121,8 +121,8 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
         // Fail as libpq does. sqlx would silently fall back to the system's authorities.
         problems.push(
             Error::config(format!("sslmode {} from {} needs a root certificate", mode.value, mode.origin))
-                .hint("set sslrootcert to the file of your authority, or put it into ~/.postgresql/root.crt")
-                .hint("use sslrootcert=system with sslmode=verify-full to trust the system's authorities"),
+                .hint("set sslrootcert to your CA certificate file, or copy it to ~/.postgresql/root.crt")
+                .hint("use sslrootcert=system with sslmode=verify-full to trust the system CAs"),
         );
         return None;
     }
@@ -144,9 +144,7 @@ fn mode(lookup: &Lookup<'_>, wants_system: bool, problems: &mut Problems) -> Opt
     if wants_system && mode != SslMode::VerifyFull {
         problems.push(
             Error::config(format!("sslmode {mode} from {} is too weak for sslrootcert=system", given.origin))
-                .hint(
-                    "use sslmode=verify-full: anybody can get a certificate that a public authority signed",
-                ),
+                .hint("use sslmode=verify-full, because anyone can get a certificate from a public CA"),
         );
         return None;
     }
@@ -174,7 +172,7 @@ fn client_pair(lookup: &Lookup<'_>, env: &Env) -> Result<ClientPair> {
 }
 
 fn half_pair(given: &str, missing: &str, origin: &Origin) -> Error {
-    Error::config(format!("{given} from {origin} comes without {missing}"))
+    Error::config(format!("{given} from {origin} is set without {missing}"))
         .hint(format!("set {missing} as well"))
 }
 
@@ -187,7 +185,7 @@ fn refuse_other_than(what: &str, mark: &str, path: &Path, origin: &Origin) -> Re
     if text.contains(mark) && !text.contains("ENCRYPTED") {
         return Ok(());
     }
-    Err(Error::config(format!("the file {} from {origin} holds no {what} in PEM format", path.display())))
+    Err(Error::config(format!("the file {} from {origin} contains no {what} in PEM format", path.display())))
 }
 
 /// As in libpq, group and others must have no access to the key, except that the group may read a key that root owns.
@@ -200,7 +198,7 @@ fn refuse_open_key(key: &Sourced<PathBuf>) -> Result<()> {
         return Ok(());
     }
     let path = key.value.display();
-    Err(Error::config(format!("the private key {path} from {} is open to others", key.origin))
+    Err(Error::config(format!("the private key {path} from {} is accessible to other users", key.origin))
         .hint(format!("run `chmod 600 {path}`")))
 }
 
@@ -214,7 +212,7 @@ fn readable(name: &str, given: Sourced<String>, env: &Env) -> Result<Sourced<Pat
     match std::fs::File::open(&file.value) {
         Ok(_) => Ok(file),
         Err(cause) => Err(Error::config(format!(
-            "cannot read the file {} that {name} from {} names",
+            "cannot read the file {} ({name} from {})",
             file.value.display(),
             file.origin
         ))
@@ -234,17 +232,17 @@ fn notes(mode: SslMode, roots: Option<&Sourced<RootCertificates>>, env: &Env) ->
     let Some(Sourced { value: RootCertificates::File(_), .. }) = roots.filter(|_| verifies) else {
         return notes;
     };
-    notes.push(
-        match mode {
-            SslMode::VerifyFull => "the system's certificate authorities are trusted besides sslrootcert".to_owned(),
-            _ => format!(
-                "with sslmode {mode} the host's name is checked as by verify-full, because the system's certificate \
-                 authorities are trusted besides sslrootcert"
-            ),
-        },
-    );
+    notes.push(match mode {
+        SslMode::VerifyFull => {
+            "the system's certificate authorities are trusted in addition to sslrootcert".to_owned()
+        }
+        _ => format!(
+            "with sslmode {mode} the host name is checked as with verify-full, because the system's \
+                 certificate authorities are trusted in addition to sslrootcert"
+        ),
+    });
     if env.home().is_some_and(has_revocations) {
-        notes.push("the revocation list ~/.postgresql/root.crl is not consulted".to_owned());
+        notes.push("the revocation list ~/.postgresql/root.crl is not checked".to_owned());
     }
     notes
 }

@@ -122,7 +122,7 @@ impl Console {
     /// Says how to get the next page, if there is one. A recorded page has no cursor until it is merged.
     pub fn offer_next(&mut self, page: &Page) {
         if let (Some(cursor), None) = (&page.next, &self.transcript) {
-            self.note(&format!("more follow: --after '{cursor}'"));
+            self.note(&format!("next page: --after '{cursor}'"));
         }
     }
 
@@ -185,15 +185,16 @@ impl Console {
     /// Warns that the configuration file is being ignored, if there is a `fault`.
     pub fn warn_of_configuration(&mut self, fault: Option<&str>) {
         if let Some(fault) = fault {
-            self.warn(&format!("{fault}; this run needs no profile and leaves the file out"));
+            self.warn(&format!("{fault}; ignoring the file because no profile is needed"));
         }
     }
 
     /// An error with its causes and hints.
     pub fn error(&mut self, error: &Error) {
         self.line(AnsiColor::Red.on_default().bold(), "error: ", &error.with_causes());
-        let report = (error.status() == ExitStatus::Bug)
-            .then(|| format!("report this with the command line and the output of {}", command!("doctor")));
+        let report = (error.status() == ExitStatus::Bug).then(|| {
+            format!("report this bug, and include the command line and the output of {}", command!("doctor"))
+        });
         for hint in error.hints().iter().chain(&report) {
             self.line(AnsiColor::Cyan.on_default(), "  hint: ", hint);
         }

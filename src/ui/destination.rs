@@ -90,7 +90,7 @@ fn regular_file(path: &Path) -> Result<PathBuf> {
         Ok(found) if found.is_file() => return path.canonicalize().map_err(|error| failure(path, error)),
         Ok(_) => {
             return Err(failure(path, io::Error::other("it is not a regular file"))
-                .hint("name a regular file, or redirect standard output to write to a pipe or device"));
+                .hint("specify a regular file, or redirect standard output to write to a pipe or device"));
         }
         Err(error) if error.kind() == io::ErrorKind::NotFound => {}
         Err(error) => return Err(failure(path, error)),
@@ -102,8 +102,8 @@ fn regular_file(path: &Path) -> Result<PathBuf> {
 }
 
 fn taken(path: &Path) -> Error {
-    Error::new(ExitStatus::Conflict, format!("{} is there already", path.display()))
-        .hint("name another file, or replace it with `--force`")
+    Error::new(ExitStatus::Conflict, format!("{} already exists", path.display()))
+        .hint("choose another file, or overwrite it with `--force`")
 }
 
 fn failure(path: &Path, error: io::Error) -> Error {

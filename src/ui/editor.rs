@@ -22,7 +22,7 @@ impl Draft {
         let folder = parent.join(format!("whizbang-{}", Uuid::now_v7()));
         let failed = |error: std::io::Error| {
             let folder = parent.display();
-            Error::new(ExitStatus::Failed, format!("a draft cannot be written below {folder}")).because(error)
+            Error::new(ExitStatus::Failed, format!("cannot write a draft in {folder}")).because(error)
         };
         DirBuilder::new().mode(0o700).create(&folder).map_err(failed)?;
         let draft = Self { folder, keep: false };
@@ -40,7 +40,7 @@ impl Draft {
             .arg("sh")
             .arg(self.path())
             .status()
-            .map_err(|error| Error::new(ExitStatus::Failed, "no shell can be started").because(error))?;
+            .map_err(|error| Error::new(ExitStatus::Failed, "cannot start a shell").because(error))?;
         if !ended.success() {
             return Err(Error::new(
                 ExitStatus::Declined,
@@ -48,8 +48,7 @@ impl Draft {
             ));
         }
         fs::read_to_string(self.path()).map_err(|error| {
-            Error::new(ExitStatus::Failed, "the edited text cannot be read; nothing was changed")
-                .because(error)
+            Error::new(ExitStatus::Failed, "cannot read the edited text; nothing was changed").because(error)
         })
     }
 

@@ -74,7 +74,7 @@ fn pace(state: &ProgressState, text: &mut dyn Write) {
     }
     let left = state.len().map(|_| format!(", {} left", HumanDuration(state.eta()))).unwrap_or_default();
     // A failure to draw progress is not worth reporting.
-    let _ = write!(text, ", {:.0} a second{left}", state.per_sec());
+    let _ = write!(text, ", {:.0}/s{left}", state.per_sec());
 }
 
 impl Drop for Progress {

@@ -58,7 +58,7 @@ fn unanswered(error: dialoguer::Error) -> Error {
         std::io::ErrorKind::Interrupted => {
             Error::new(ExitStatus::Interrupted, "interrupted; nothing was changed")
         }
-        _ => Error::new(ExitStatus::Declined, "the question could not be answered").because(error),
+        _ => Error::new(ExitStatus::Declined, "could not read the answer").because(error),
     }
 }
 

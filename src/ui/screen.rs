@@ -155,5 +155,5 @@ fn leave() {
 }
 
 fn failure(error: io::Error) -> Error {
-    Error::new(ExitStatus::Output, "could not use the terminal as a screen").because(error)
+    Error::new(ExitStatus::Output, "could not use the terminal in full-screen mode").because(error)
 }

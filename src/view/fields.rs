@@ -43,13 +43,13 @@ fn fields(text: &mut String, prefix: &str, columns: &[Column]) {
     }
 }
 
-const PREFACE: &str = "# Fields of the reports
+const PREFACE: &str = "# Report fields
 
 With `-o json` each report is one object `{kind, version, generated_at, data, page, summary}`; `data` is
-always an array. `-o ndjson` prints the rows of `data`, one a line; `-o csv` the same fields as columns.
-Times are RFC 3339 in UTC or `infinity` and `-infinity`; spans of time are like `4m 30s`; what is not
-known or not there is null.
+always an array. `-o ndjson` prints the rows of `data`, one per line. `-o csv` prints the same fields as columns.
+Times are RFC 3339 in UTC, `infinity` or `-infinity`. Durations look like `4m 30s`. Unknown or
+missing values are null.
 
-Compatibility: within a version, fields are only added. A field that goes, or means something else,
-raises the version of its kind, and CHANGELOG.md says so.
+Compatibility: within a version, fields are only added. Removing a field or changing its meaning
+increments the report's version and is listed in CHANGELOG.md.
 ";

@@ -10,16 +10,16 @@ use crate::error::{Error, Result};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// A table for people.
+    /// Human-readable table
     #[default]
     Table,
-    /// One JSON object with all rows.
+    /// One JSON object with all rows
     Json,
-    /// One JSON object a row, a line each.
+    /// One JSON object per line
     Ndjson,
-    /// Comma-separated values with a heading, RFC 4180.
+    /// Comma-separated values with a header (RFC 4180)
     Csv,
-    /// The ids alone, one a line.
+    /// Ids only, one per line
     Ids,
 }
 

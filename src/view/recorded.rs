@@ -19,8 +19,7 @@ pub struct Recorded {
 
 impl Recorded {
     /// The column that [`merge`](Self::merge) puts first.
-    pub const PROFILE: Column =
-        Column::new("profile", "the profile of the fleet that the row comes from").whole();
+    pub const PROFILE: Column = Column::new("profile", "fleet profile that the row comes from").whole();
 
     pub(super) fn new(outline: Outline) -> Self {
         let (rows, places, summary) = Default::default();

@@ -262,7 +262,7 @@ fn draw(
         }
     }
     if !hidden.is_empty() {
-        let note = format!("(no room for {}: see --wide)", hidden.join(", "));
+        let note = format!("(use --wide to show {})", hidden.join(", "));
         for line in wrap(&note, layout.width.unwrap_or(usize::MAX)) {
             writeln!(out, "{line}")?;
         }
@@ -330,7 +330,7 @@ fn record(
                 }
                 let more = text.lines().skip(most).count();
                 if more > 0 {
-                    writeln!(out, "  … {more} more lines; --wide shows them")?;
+                    writeln!(out, "  … {more} more lines (use --wide)")?;
                 }
             }
             // Sentences get a line each, because commas would run them together.

@@ -585,7 +585,7 @@ async fn check_answers_in_time_when_the_server_hangs() {
             let output = program.args(["check", "-t", "1"]).args(unreachable.iter().copied()).run();
             let answer = read(&output);
             assert_eq!(answer.status, status, "{answer:#?}");
-            assert!(answer.first.contains("time limit"), "{answer:#?}");
+            assert!(answer.first.contains("timed out"), "{answer:#?}");
         }
     }
 }

@@ -392,7 +392,7 @@ async fn a_run_whose_commit_is_lost_asks_the_server_what_became_of_it() {
     proxy.lose_the_answer_to_commit();
     let program = Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url());
     let output = program.args(["migrate", "run", "--yes", "--reason", "set up"]).run().expect_status(8);
-    assert!(output.stderr.contains("is committed"), "{}", output.stderr);
+    assert!(output.stderr.contains("was committed"), "{}", output.stderr);
     assert!(up_to_date(&db));
     let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
     assert!(output.stderr.contains(&format!("whizbang audit show {operation}")), "{}", output.stderr);

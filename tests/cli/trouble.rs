@@ -297,7 +297,7 @@ async fn a_change_whose_commit_is_lost_asks_the_server_what_became_of_it(db: Tes
     let proxy = Proxy::new(&db);
     proxy.lose_the_answer_to_commit();
     let output = park(at(proxy.url()), id).run().expect_status(8);
-    assert!(output.stderr.contains("is committed"), "{}", output.stderr);
+    assert!(output.stderr.contains("was committed"), "{}", output.stderr);
     let operation: Uuid = db.scalar("SELECT operation_id FROM whizbang_operator.operations").await;
     assert!(output.stderr.contains(&format!("whizbang audit show {operation}")), "{}", output.stderr);
     let parked: String = db.scalar("SELECT scheduled_for::text FROM wh_outbox").await;

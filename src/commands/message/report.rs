@@ -114,19 +114,11 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
         fact("reason", Some(letter.failure_reason.to_string()));
     }
     let dead = newest.and_then(|row| whole_error.or_else(|| row.letter.error_text.clone()));
-    fact(
-        "error signature",
-        dead.as_deref().and_then(signature).map(|signature| signature.to_string()),
-    );
+    fact("error signature", dead.as_deref().and_then(signature).map(|signature| signature.to_string()));
     let redacted = |error: Option<&str>| error.map(|error| redactor.redact_text(error));
     block(&mut text, "Error", "", redacted(dead.as_deref()).as_deref());
     for row in &trace.work {
-        block(
-            &mut text,
-            &format!("Error ({})", place(row)),
-            "",
-            redacted(row.error.as_deref()).as_deref(),
-        );
+        block(&mut text, &format!("Error ({})", place(row)), "", redacted(row.error.as_deref()).as_deref());
     }
     let stored = body.map(|body| body.stored).unwrap_or_default();
     for (title, document) in [("Body", stored.body), ("Metadata", stored.metadata), ("Scope", stored.scope)] {

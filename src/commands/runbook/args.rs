@@ -68,7 +68,11 @@ impl RunbookArgs {
             return Ok(None);
         }
         let book = file::read(self.file(), program)?;
-        console.note(&format!("runbook {} is valid: {}", book.name, counted(book.steps.len(), "step", "steps")));
+        console.note(&format!(
+            "runbook {} is valid: {}",
+            book.name,
+            counted(book.steps.len(), "step", "steps")
+        ));
         let Some(redactor) = configured_redactor(env) else {
             console.warn(
                 "the steps are not shown, because the configuration that says what to redact is invalid",

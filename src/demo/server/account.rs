@@ -29,9 +29,9 @@ impl Account {
             .ok_or_else(|| {
                 Error::new(
                     ExitStatus::Unavailable,
-                    "PostgreSQL does not run as root, and there is no user postgres or nobody",
+                    "PostgreSQL cannot run as root, and there is no postgres or nobody user",
                 )
-                .hint("run this as an ordinary user")
+                .hint("run this as a non-root user")
             })
     }
 
@@ -49,7 +49,10 @@ impl Account {
         let owner = fs::symlink_metadata(folder)?;
         let wanted = self.uid();
         if !owner.is_dir() || (owner.uid() != wanted.as_raw() && owner.uid() != Uid::effective().as_raw()) {
-            return Err(io::Error::new(io::ErrorKind::PermissionDenied, "not a folder of ours"));
+            return Err(io::Error::new(
+                io::ErrorKind::PermissionDenied,
+                "not a directory owned by the expected user",
+            ));
         }
         fs::set_permissions(folder, fs::Permissions::from_mode(0o700))?;
         self.own(folder)

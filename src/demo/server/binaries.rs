@@ -21,10 +21,8 @@ impl Binaries {
     /// Like [`look`](Self::look), but fails if the programs are missing.
     pub fn find() -> Result<Self> {
         Self::look()?.ok_or_else(|| {
-            Error::new(ExitStatus::Unavailable, "no PostgreSQL server programs (postgres, initdb) found")
-                .hint(format!(
-                    "install PostgreSQL 14 or later, or set {BIN_VARIABLE} to the folder of its programs"
-                ))
+            Error::new(ExitStatus::Unavailable, "no PostgreSQL server binaries (postgres, initdb) found")
+                .hint(format!("install PostgreSQL 14 or later, or set {BIN_VARIABLE} to its bin directory"))
         })
     }
 
@@ -43,7 +41,7 @@ impl Binaries {
                 ExitStatus::Unavailable,
                 format!("{BIN_VARIABLE} is {}, which lacks postgres or initdb", folder.display()),
             )
-            .hint(format!("set {BIN_VARIABLE} to the bin folder of a PostgreSQL server, or unset it"))
+            .hint(format!("set {BIN_VARIABLE} to the bin directory of a PostgreSQL server, or unset it"))
         })
     }
 

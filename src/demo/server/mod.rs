@@ -90,18 +90,20 @@ impl Server {
             return Err(Error::new(
                 ExitStatus::Failed,
                 format!(
-                    "the PostgreSQL server, which does not run as root, cannot reach {}",
+                    "the PostgreSQL server, which does not run as root, cannot access {}",
                     folder.display()
                 ),
             )
-            .hint("choose a folder that other users can enter, for example below the temporary folder"));
+            .hint(
+                "choose a directory that other users can access, such as one under the temporary directory",
+            ));
         }
         account.own_folder(&folder).map_err(|error| folder_error(&folder, error))?;
         let _starting = lock(&folder).map_err(|error| folder_error(&folder, error))?;
         if status(&folder) != Status::Absent
             && PidFile::read_live(&data_dir(&folder)).is_some_and(is_listening)
         {
-            return Err(Error::conflict(format!("a server runs in {} already", folder.display())));
+            return Err(Error::conflict(format!("a server is already running in {}", folder.display())));
         }
         launch::initialise(&binaries, account, &folder, spec.durable)?;
         let socket_dir = socket_dir(&folder);
@@ -148,7 +150,7 @@ impl Server {
                 thread::sleep(POLL);
             }
         }
-        Err(Error::new(ExitStatus::Failed, format!("the server (process {}) does not end", self.pid)))
+        Err(Error::new(ExitStatus::Failed, format!("the server (process {}) did not stop", self.pid)))
     }
 
     #[must_use]
@@ -286,7 +288,7 @@ fn percent_encode(bytes: &[u8]) -> String {
 }
 
 fn folder_error(folder: &Path, error: std::io::Error) -> Error {
-    Error::new(ExitStatus::Failed, format!("cannot use the folder {}", folder.display())).because(error)
+    Error::new(ExitStatus::Failed, format!("cannot use the directory {}", folder.display())).because(error)
 }
 
 #[cfg(test)]

@@ -85,7 +85,7 @@ struct Parameters<'a> {
 impl Parameters<'_> {
     fn add(&mut self, name: &str, value: String) -> Result<()> {
         if self.found.contains_key(name) {
-            return Err(self.invalid(&format!("gives `{name}` twice")).hint("keep one of them"));
+            return Err(self.invalid(&format!("sets `{name}` twice")).hint("keep one of them"));
         }
         self.found.insert(name.to_owned(), Secret::new(value));
         Ok(())

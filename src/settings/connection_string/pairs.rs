@@ -20,12 +20,14 @@ pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString
         (Ok(pairs), _) => return collect(pairs, found, ";"),
         (_, Ok(pairs)) => return collect(pairs, found, " "),
         (Err(fault), Err(_)) if text.contains(';') => {
-            (fault, "put a value that has a `;` in double quotes, as in Password=\"..\"")
+            (fault, "use double quotes around a value that contains `;`, as in Password=\"..\"")
         }
-        (_, Err(fault)) => (fault, "put a value that has spaces in single quotes, as in password='..'"),
+        (_, Err(fault)) => {
+            (fault, "use single quotes around a value that contains spaces, as in password='..'")
+        }
     };
     let Fault { what, behind } = fault;
-    let place = behind.map(|name| format!(" behind `{name}`")).unwrap_or_default();
+    let place = behind.map(|name| format!(" after `{name}`")).unwrap_or_default();
     Err(found.invalid(&format!("has {what}{place}")).hint(remedy))
 }
 
@@ -55,7 +57,7 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
         let named = rest.split_once('=').filter(|(name, _)| !name.contains(';'));
         let (name, after) = named.ok_or_else(|| fault("a part without `=`"))?;
         let name = name.trim();
-        let (value, quoted, after) = dotnet_value(after).ok_or_else(|| fault("quotes that do not end"))?;
+        let (value, quoted, after) = dotnet_value(after).ok_or_else(|| fault("an unclosed quote"))?;
         match drivers::meaning(name, &value) {
             Some(DriverParameter::Parameter(parameter, value)) => {
                 let may_have_spaces = quoted || (text.contains(';') && WITH_SPACES.contains(&parameter));
@@ -130,8 +132,7 @@ fn parse_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
         if parameters::find(name).is_none() {
             return Err(fault("an unknown parameter"));
         }
-        let (value, after) =
-            value_of_libpq(after.trim_start()).ok_or_else(|| fault("quotes that do not end"))?;
+        let (value, after) = value_of_libpq(after.trim_start()).ok_or_else(|| fault("an unclosed quote"))?;
         pairs.push((name.to_owned(), value));
         rest = after.trim_start();
     }

@@ -7,7 +7,7 @@ use super::{ConnectionString, Parameters};
 use crate::error::Result;
 
 const ENCODE: &str =
-    "encode special characters of the password: @ as %40, / as %2F, ? as %3F, : as %3A, % as %25";
+    "encode special characters in the password: @ as %40, / as %2F, ? as %3F, : as %3A, % as %25";
 
 /// Reads what follows `postgres://`.
 pub(super) fn read(text: &str, mut found: Parameters<'_>) -> Result<ConnectionString> {
@@ -34,13 +34,13 @@ pub(super) fn read_jdbc(text: &str, mut found: Parameters<'_>) -> Result<Connect
 /// Returns the URL's non-empty parameters, decoded.
 fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
     if text.chars().any(|character| character.is_whitespace() || character.is_control()) {
-        return Err(found.invalid("has spaces or control characters").hint("write a space as %20"));
+        return Err(found.invalid("has spaces or control characters").hint("encode spaces as %20"));
     }
     let (location, query) = text.split_once('?').unwrap_or((text, ""));
     let (authority, database) = location.split_once('/').unwrap_or((location, ""));
     // libpq allows this, but it is more likely the end of an unencoded password.
     if database.contains('@') || query.contains('@') {
-        return Err(found.invalid("has an `@` where none can be").hint(ENCODE));
+        return Err(found.invalid("has an unexpected `@`").hint(ENCODE));
     }
     // Hosts cannot contain `@`, so everything before the last one is the login.
     let (login, addresses) = authority.rsplit_once('@').unwrap_or(("", authority));
@@ -63,7 +63,7 @@ fn pairs(text: &str, found: &Parameters<'_>) -> Result<Vec<(String, String)>> {
         };
         let name = decode(name, found)?;
         if !name.chars().all(|character| character.is_ascii_alphanumeric() || "_-".contains(character)) {
-            return Err(found.invalid("has a parameter whose name is none").hint(ENCODE));
+            return Err(found.invalid("has an invalid parameter name").hint(ENCODE));
         }
         pairs.push((name, decode(value, found)?));
     }
@@ -105,17 +105,19 @@ fn decode(text: &str, found: &Parameters<'_>) -> Result<String> {
         let digit = |byte: Option<u8>| byte.and_then(|byte| char::from(byte).to_digit(16));
         match (digit(rest.next()), digit(rest.next())) {
             (Some(high), Some(low)) if high + low > 0 => bytes.push((high * 16 + low) as u8),
-            (Some(_), Some(_)) => return Err(found.invalid("has the forbidden code %00").hint("remove it")),
+            (Some(_), Some(_)) => {
+                return Err(found.invalid("contains %00, which is not allowed").hint("remove it"));
+            }
             _ => {
                 return Err(found
                     .invalid("has a `%` that is not followed by two hexadecimal digits")
-                    .hint("write a `%` that is meant literally as %25"));
+                    .hint("encode a literal `%` as %25"));
             }
         }
     }
     String::from_utf8(bytes).map_err(|_| {
         found
-            .invalid("has percent codes that are not UTF-8")
-            .hint("encode the characters of the password as UTF-8")
+            .invalid("has percent-encoded bytes that are not valid UTF-8")
+            .hint("encode the password as UTF-8")
     })
 }

@@ -22,9 +22,9 @@ fn all_problems_are_found_in_one_go() {
     assert_eq!(
         messages(&findings, Severity::Error),
         [
-            "channel_binding from PGCHANNELBINDING is not supported with this value, only disable, prefer",
+            "channel_binding from PGCHANNELBINDING is not supported with this value; allowed values: disable, prefer",
             "the port from PGPORT is not a number from 1 to 65535",
-            "sslmode from PGSSLMODE is none of libpq's modes",
+            "sslmode from PGSSLMODE has an invalid value",
             "WHIZBANG_TIMEOUT is not a duration: expected number at 0",
         ]
     );
@@ -89,9 +89,10 @@ fn profiles_that_are_not_in_use_are_checked_too() {
         messages(&findings, Severity::Fine),
         [
             "~/.config/whizbang/config.toml is readable and has a, b, c",
-            "commands go to ann@db:5432/ann (profile a, from ~/.config/whizbang/config.toml)",
-            "host, user from profile a in ~/.config/whizbang/config.toml; port, sslmode from default; database from default (the user's name)",
-            "the connection is encrypted where the server can; the server is not verified",
+            "commands connect to ann@db:5432/ann (profile a, from ~/.config/whizbang/config.toml)",
+            "host, user from profile a in ~/.config/whizbang/config.toml; port, sslmode from default; \
+             database from default (the user name)",
+            "the connection is encrypted if the server supports it; the server is not verified",
         ]
     );
     let broken = SettingsFlags { profile: Some("b".to_owned()), ..SettingsFlags::default() };
@@ -110,7 +111,7 @@ fn a_default_profile_that_does_not_exist_is_found_even_where_it_is_not_in_use() 
     let findings = check(&with_url("postgres://db"), &surroundings(home.path()));
     assert_eq!(
         messages(&findings, Severity::Error),
-        ["default_profile in ~/.config/whizbang/config.toml names `x`, which does not exist"]
+        ["default_profile in ~/.config/whizbang/config.toml refers to `x`, which does not exist"]
     );
 }
 
@@ -125,8 +126,8 @@ fn a_password_that_others_can_see_is_a_warning() {
         messages(&findings, Severity::Warning).join("; ")
     };
     let with_password = "[profile.a]\nurl = 'postgres://ann:s3cret@db'";
-    assert!(warnings(with_password, 0o644).contains("holds a password, and others may read it"));
-    assert!(warnings(with_password, 0o640).contains("holds a password, and others may read it"));
+    assert!(warnings(with_password, 0o644).contains("contains a password and is readable by other users"));
+    assert!(warnings(with_password, 0o640).contains("contains a password and is readable by other users"));
     assert_eq!(warnings(with_password, 0o600), "");
     assert_eq!(warnings("[profile.a]\nurl = 'postgres://ann@db'", 0o644), "");
 

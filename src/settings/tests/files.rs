@@ -30,19 +30,20 @@ fn errors_name_their_line() {
     for (text, expected) in [
         (
             "\n\ndefault = 'x'",
-            "line 3: unknown key `default`, allowed are `default_profile`, `profile`, `redact`, `invariant`, `saga`, `retention`, `classify`, `judgement`",
+            "line 3: unknown key `default`, expected one of `default_profile`, `profile`, `redact`, \
+             `invariant`, `saga`, `retention`, `classify`, `judgement`",
         ),
         (
             "[profile.a]\nurl = 'postgres://db'\nshema = 'x'",
-            "line 3: unknown key `profile.a.shema`, allowed are `url`, `url_command`, `schema`, `environment`, \
+            "line 3: unknown key `profile.a.shema`, expected one of `url`, `url_command`, `schema`, `environment`, \
              `partial_view`, `statement_timeout`",
         ),
-        ("[retention]\nitem = '180d'", "line 2: unknown key `retention.item`, allowed are `items`"),
+        ("[retention]\nitem = '180d'", "line 2: unknown key `retention.item`, expected one of `items`"),
         (
             "[retention]\nitems = '3h'",
-            "line 2: retention.items: less than a day, for which images stay at least",
+            "line 2: retention.items: must be at least a day, the minimum retention for saved rows",
         ),
-        ("[redact]\nkey = []", "line 2: unknown key `redact.key`, allowed are `keys`"),
+        ("[redact]\nkey = []", "line 2: unknown key `redact.key`, expected one of `keys`"),
         ("default_profile = 5", "line 1: default_profile is an integer, expected a string"),
         (
             "[profile.a]\nurl = ['postgres://ann:s3cret@db']",
@@ -89,13 +90,13 @@ fn an_unknown_profile_is_refused_with_the_known_ones() {
     let home = tempfile::tempdir().unwrap();
     let env = surroundings(home.path());
     let flags = SettingsFlags { profile: Some("c".to_owned()), ..SettingsFlags::default() };
-    assert!(refused(&flags, &env).contains("write [profile.c] into ~/.config/whizbang/config.toml"));
+    assert!(refused(&flags, &env).contains("add [profile.c] to ~/.config/whizbang/config.toml"));
     let path = home.path().join(".config/whizbang/config.toml");
     write(&path, "[profile.a]\nurl='postgres://db'\n[profile.b]\nurl='postgres://db'");
     let message = refused(&flags, &env);
-    assert!(message.contains("no profile `c`, which --profile names / use one of a, b from ~/"), "{message}");
+    assert!(message.contains("unknown profile `c` (from --profile) / use one of a, b from ~/"), "{message}");
     write(&path, "default_profile='x'\n[profile.a]\nurl='postgres://db'");
-    assert!(refused(&SettingsFlags::default(), &env).contains("no profile `x`, which ~/.config"));
+    assert!(refused(&SettingsFlags::default(), &env).contains("unknown profile `x` (from ~/.config"));
 }
 
 #[test]

@@ -77,14 +77,14 @@ fn a_saga_may_hold_for_some_profiles_only() {
 fn saga_errors_name_their_line() {
     for (text, expected) in [
         ("[saga.a]\nsla = '5m'", "line 1: saga.a has no query"),
-        ("[saga.a]\nquery = 'q'\nqery = 'q'", "line 3: unknown key `saga.a.qery`, allowed are `query`, "),
+        ("[saga.a]\nquery = 'q'\nqery = 'q'", "line 3: unknown key `saga.a.qery`, expected one of `query`, "),
         ("[saga.a]\nquery = 'q'\nsla = 'soon'", "line 3: saga.a.sla: not a duration"),
         (
             "[saga.a]\nquery = 'q'\nterminal = 'DONE'",
             "line 3: saga.a.terminal is a string, expected a sequence",
         ),
         ("[saga]\na = 5", "line 2: saga.a is an integer, expected a table"),
-        ("[saga.\"a b\"]\nquery = 'q'", "the name of a saga is letters"),
+        ("[saga.\"a b\"]\nquery = 'q'", "a saga name can only contain letters"),
         ("[saga.a]\nquery = 'q'\nmessages = 'body.id'", "line 3: saga.a.messages: write `stream`"),
         ("[saga.a]\nquery = 'q'\nrepair = 'guess'", "line 3: saga.a.repair: expected one of compensate, "),
         ("[saga.a]\nquery = 'q'\nsucceeded = ['D']", "has the state `D` in succeeded, but not in terminal"),
@@ -96,12 +96,9 @@ fn saga_errors_name_their_line() {
             "[saga.a]\nquery = 'q'\nterminal = ['D']\ncompensation_failed = ['D']",
             "has the state `D` in both terminal and compensation_failed",
         ),
-        (
-            "[saga.a]\nquery = 'q'\nexpected_steps = ['D']",
-            "has expected_steps, but no query that tells its steps",
-        ),
-        ("[saga.a]\nquery = 'q'\nsteps = 'SELECT 1'", "has a query of its steps without $1"),
-        ("[saga.a]\nquery = 'q'\nprofiles = ['p']", "is for the profile `p`, which does not exist"),
+        ("[saga.a]\nquery = 'q'\nexpected_steps = ['D']", "has expected_steps, but no steps query"),
+        ("[saga.a]\nquery = 'q'\nsteps = 'SELECT 1'", "has a steps query that doesn't use $1"),
+        ("[saga.a]\nquery = 'q'\nprofiles = ['p']", "refers to the profile `p`, which does not exist"),
         (
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ntimeout = '1s'",
             "line 3: saga.a.probes.p has neither sql nor command",
@@ -118,13 +115,13 @@ fn saga_errors_name_their_line() {
         ("[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = ['ask']", "has a command without {saga_id}"),
         (
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = ['{saga_id}']",
-            "does not begin with the name of a program",
+            "does not start with a program name",
         ),
-        ("[saga.a]\nquery = 'q'\n[saga.a.probes.p]\nsql = 'SELECT 1'", "has an sql without $1"),
+        ("[saga.a]\nquery = 'q'\n[saga.a.probes.p]\nsql = 'SELECT 1'", "has sql that doesn't use $1"),
         ("[saga.a]\nquery = 'q'\ncompensate = { command = ['undo', '{saga_id}'] }", "without {repair_key}"),
         (
             "[saga.a]\nquery = 'q'\n[saga.a.probes.p]\ncommand = ['a', '{saga_id}', '{repair_key}']",
-            "a probe does not have",
+            "not available to probes",
         ),
     ] {
         let message = refusal(text);
@@ -141,5 +138,5 @@ fn the_check_of_the_configuration_names_its_sagas() {
     let flags = SettingsFlags { profile: Some("a".to_owned()), ..SettingsFlags::default() };
     let findings = crate::settings::check(&flags, &surroundings(home.path()));
     let message = findings.into_iter().map(|finding| finding.message).collect::<Vec<_>>().join("\n");
-    assert!(message.contains("has sagas: x (only for a), y"), "{message}");
+    assert!(message.contains("defines these sagas: x (only for a), y"), "{message}");
 }

@@ -38,7 +38,7 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
         ("db.example", "neither a URL nor"),
         ("mysql://ann:s3cret@db/x", "is not a PostgreSQL URL"),
         ("host=db password=my s3cret", "a part without `=` behind `password`"),
-        ("host=db password='s3cret", "quotes that do not end"),
+        ("host=db password='s3cret", "an unclosed quote"),
         ("Host=db;Password=my;s3cret;Username=ann", "a part without `=` behind `Password`"),
         ("Host=db;Password=my;s3cret=1;Username=ann", "an unknown parameter behind `Password`"),
         ("Host=db;Password=s3cret;Integrated Security=true", "an unknown parameter behind `Password`"),
@@ -47,10 +47,10 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
         ("postgres://ann:s3cret@db:0/x", "not a number from 1 to 65535"),
         ("postgres://ann:s3cret@db:65536/x", "not a number from 1 to 65535"),
         ("postgres://ann:s3cret@db:-1/x", "not a number from 1 to 65535"),
-        ("postgres://ann:pw/s3cret@db/x", "has an `@`"),
-        ("postgres://ann:12/s3cret@db/x", "has an `@`"),
-        ("postgres://ann:12?s3cret@db/x", "has an `@`"),
-        ("postgres://ann:12?s3cret=1@db/x", "has an `@`"),
+        ("postgres://ann:pw/s3cret@db/x", "has an unexpected `@`"),
+        ("postgres://ann:12/s3cret@db/x", "has an unexpected `@`"),
+        ("postgres://ann:12?s3cret@db/x", "has an unexpected `@`"),
+        ("postgres://ann:12?s3cret=1@db/x", "has an unexpected `@`"),
         ("postgres://ann:s3cret", "not a number from 1 to 65535"),
         ("postgres://ann:s3cret%zz@db/x", "hexadecimal"),
         ("postgres://ann:s3cret%4", "hexadecimal"),
@@ -63,14 +63,14 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
         ("postgres://ann:s3cret@db/x?host=other", "`host` twice"),
         ("postgres://db/x?sslmode=require&sslmode=disable", "`sslmode` twice"),
         ("postgres://db/x?s3cret", "without a value"),
-        ("postgres://db/x?s3%20cret=x", "whose name is none"),
+        ("postgres://db/x?s3%20cret=x", "invalid parameter name"),
         ("postgres://ann:s3cret@db/x?Pooling=true", "unknown parameter `Pooling`"),
         ("postgres://db%0a/x", "control characters"),
         ("postgres://a%1bb@db/x", "control characters"),
         ("postgres://db/x%1b", "control characters"),
-        ("postgres://db/x?host=@abstract", "has an `@`"),
+        ("postgres://db/x?host=@abstract", "has an unexpected `@`"),
         ("postgres://%40abstract/x", "abstract socket"),
-        ("postgres://a%ee%80%80b@db/x", "cannot log in"),
+        ("postgres://a%ee%80%80b@db/x", "not supported for login"),
         ("postgres://db?dbname=postgres://s3cret", "is a connection string"),
         ("postgres://db?connect_timeout=soon", "not a number of seconds"),
     ] {
@@ -124,9 +124,9 @@ fn the_user_is_never_guessed() {
     let target = resolve(&SettingsFlags::default(), &homeless()).unwrap().target;
     assert_eq!(target.user.value, "ann");
     assert_eq!(target.user.origin.to_string(), "operating system user");
-    assert_eq!(target.database.origin.to_string(), "default (the user's name)");
+    assert_eq!(target.database.origin.to_string(), "default (the user name)");
     let nobody = Env::empty();
-    assert!(refused(&SettingsFlags::default(), &nobody).contains("no user is given"));
+    assert!(refused(&SettingsFlags::default(), &nobody).contains("no user specified"));
 }
 
 #[test]
@@ -137,7 +137,7 @@ fn without_a_host_a_server_s_socket_goes_before_localhost() {
     assert_eq!(host(&env).value, Host::Tcp("localhost".to_owned()));
     std::fs::write(folder.path().join(".s.PGSQL.5432"), "").unwrap();
     assert_eq!(host(&env).value, Host::Socket(folder.path().to_owned()));
-    assert_eq!(host(&env).origin.to_string(), "default (a server's socket is there)");
+    assert_eq!(host(&env).origin.to_string(), "default (a server socket was found there)");
     // A socket for another port belongs to another server.
     assert_eq!(host(&env.clone().with("PGPORT", "5433")).value, Host::Tcp("localhost".to_owned()));
     assert_eq!(host(&env.with("PGHOST", "db")).value, Host::Tcp("db".to_owned()));
@@ -157,7 +157,7 @@ fn an_address_is_where_the_host_is_reached_and_is_shown() {
     let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &homeless()).target;
     assert_eq!((tunnel.to_string().as_str(), tunnel.notes.len()), ("ann@db:6543/x at ::1", 0));
     let message = refused(&with_url("postgres://db?hostaddr=other"), &homeless());
-    assert!(message.contains("hostaddr from --database-url is no IP address"), "{message}");
+    assert!(message.contains("hostaddr from --database-url is not an IP address"), "{message}");
 }
 
 #[test]
@@ -185,10 +185,10 @@ fn several_hosts_are_paired_with_ports_addresses_and_passwords_as_in_libpq() {
         .collect();
     assert_eq!(passwords, [Some("of-a"), Some("of-b"), None]);
     for (url, expected) in [
-        ("postgres://a,b,c/x?port=1,2", "name 3 and 2 servers"),
-        ("postgres://a,b/x?hostaddr=::1", "name 2 and 1 servers"),
-        ("postgres://a/x?target_session_attrs=master", "none of libpq's values"),
-        ("postgres://a/x?load_balance_hosts=yes", "none of libpq's values"),
+        ("postgres://a,b,c/x?port=1,2", "different lengths (3 and 2)"),
+        ("postgres://a,b/x?hostaddr=::1", "different lengths (2 and 1)"),
+        ("postgres://a/x?target_session_attrs=master", "has an invalid value"),
+        ("postgres://a/x?load_balance_hosts=yes", "has an invalid value"),
     ] {
         let message = refused(&with_url(url), &env);
         assert!(message.contains(expected), "{url}: {message}");
@@ -253,11 +253,11 @@ fn a_service_goes_between_the_string_and_the_variables() {
     assert_eq!(resolved("postgres:///x", &named).target.to_string(), "ann@no:1/x");
 
     let message = refused(&SettingsFlags::default(), &env.clone().with("PGSERVICE", "gone"));
-    assert!(message.contains("there is no service `gone`, which PGSERVICE names"), "{message}");
+    assert!(message.contains("unknown service `gone` (from PGSERVICE)"), "{message}");
     for (line, expected) in [
-        ("s3cret", "line 2: this is no `key=value`"),
-        ("s3cret=x", "line 2: this is no parameter of libpq"),
-        ("service=other", "line 2: a service cannot name another"),
+        ("s3cret", "line 2: expected `key=value`"),
+        ("s3cret=x", "line 2: unknown libpq parameter"),
+        ("service=other", "line 2: a service cannot refer to another service"),
     ] {
         write(&home.path().join("bad"), &format!("[bad]\n{line}\n"));
         let message = refused(&with_url("service=bad servicefile=bad"), &env);
@@ -306,7 +306,9 @@ fn a_password_file_that_others_may_read_is_ignored_with_a_note() {
         assert_eq!(target.server.password, None, "{mode:o}");
         assert_eq!(
             target.notes,
-            ["the password file ~/.pgpass is ignored: others may read it; run `chmod 600 ~/.pgpass`"]
+            [
+                "the password file ~/.pgpass is ignored because other users can read it; run `chmod 600 ~/.pgpass`"
+            ]
         );
     }
 }

@@ -20,7 +20,7 @@ fn sslmode_is_one_of_six_words() {
     }
     for mistyped in ["requires", "Require", "verify_full", "true"] {
         let message = refused(&with_url(&format!("postgres://db?sslmode={mistyped}")), &homeless());
-        assert!(message.contains("none of libpq's modes") && message.contains("verify-full"), "{message}");
+        assert!(message.contains("has an invalid value") && message.contains("verify-full"), "{message}");
         let message = refused(&with_url("postgres://db"), &homeless().with("PGSSLMODE", mistyped));
         assert!(message.contains("from PGSSLMODE"), "{message}");
     }
@@ -82,11 +82,11 @@ fn files_that_are_named_must_hold_what_they_should() {
     for (parameters, expected) in [
         ("sslmode=verify-full&sslrootcert=missing.pem", "cannot read the file"),
         ("sslmode=prefer&sslrootcert=missing.pem", "cannot read the file"),
-        ("sslmode=verify-full&sslrootcert=junk.pem", "holds no certificate"),
+        ("sslmode=verify-full&sslrootcert=junk.pem", "contains no certificate"),
         ("sslcert=missing.pem&sslkey=c.pem", "cannot read the file"),
-        ("sslcert=junk.pem&sslkey=c.pem", "holds no certificate"),
-        ("sslcert=c.pem&sslkey=junk.pem", "holds no private key"),
-        ("sslcert=c.pem&sslkey=locked.pem", "holds no private key without a passphrase"),
+        ("sslcert=junk.pem&sslkey=c.pem", "contains no certificate"),
+        ("sslcert=c.pem&sslkey=junk.pem", "contains no private key"),
+        ("sslcert=c.pem&sslkey=locked.pem", "contains no private key without a passphrase"),
     ] {
         let message = refused(&with_url(&format!("postgres://db?{parameters}")), &env);
         assert!(message.contains(expected), "{parameters}: {message}");
@@ -104,9 +104,9 @@ fn a_note_says_that_system_roots_are_also_trusted() {
     let env = surroundings(home.path());
     let notes = |mode: &str| target(&format!("postgres://db?sslrootcert=ca.pem&sslmode={mode}"), &env).notes;
     assert!(notes("prefer").is_empty());
-    assert!(notes("verify-ca")[0].contains("checked as by verify-full"));
-    assert!(notes("require")[0].contains("checked as by verify-full"));
-    assert!(notes("verify-full")[0].contains("trusted besides sslrootcert"));
+    assert!(notes("verify-ca")[0].contains("checked as with verify-full"));
+    assert!(notes("require")[0].contains("checked as with verify-full"));
+    assert!(notes("verify-full")[0].contains("trusted in addition to sslrootcert"));
 }
 
 #[test]
@@ -120,7 +120,7 @@ fn a_client_certificate_comes_with_its_private_key() {
     let url = "postgres://db?sslcert=c.pem&sslkey=k.pem";
     assert_eq!(target(url, &env).client_key.unwrap().value, home.path().join("k.pem"));
     restrict(&home.path().join("k.pem"), 0o644);
-    assert!(refused(&with_url(url), &env).contains("open to others"));
+    assert!(refused(&with_url(url), &env).contains("accessible to other users"));
 }
 
 #[test]
@@ -174,7 +174,7 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
         (
             "postgres://db/x?channel_binding=require&sslmode=verify-full&sslrootcert=ca.pem",
             &env,
-            "remove it: ",
+            "remove it; ",
         ),
         (
             "postgres://db/x",

@@ -141,7 +141,7 @@ impl<'c> AuditedTx<'c> {
 
     /// Says what an error in this transaction undoes. Earlier chunks of its operation stay done.
     pub fn lost(&self) -> &'static str {
-        if self.chunk().is_some() { "what was under way was not done" } else { "nothing was changed" }
+        if self.chunk().is_some() { "the current chunk was not applied" } else { "nothing was changed" }
     }
 
     /// Turns the transaction into a dry run.
@@ -174,7 +174,7 @@ impl<'c> AuditedTx<'c> {
             Err(error) if error.status() == ExitStatus::Failed => {
                 self.recorded = recorded;
                 let back = format!("ROLLBACK TO {savepoint}; RELEASE {savepoint}");
-                self.read.control("return to the savepoint", &back).await?;
+                self.read.control("roll back to the savepoint", &back).await?;
                 Ok(Err(error))
             }
             Err(error) => Err(error),

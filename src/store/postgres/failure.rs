@@ -20,7 +20,7 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
     // This function is called inside other queries, whose descriptions would hide that the liveness check failed.
     let doing =
         if [Some(database.message()), database.r#where()].iter().flatten().any(|text| text.contains(RULE)) {
-            "ask the service's function wh_instance_is_live which instances are alive"
+            "call the service's wh_instance_is_live function to find live instances"
         } else {
             doing
         };
@@ -38,14 +38,14 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
             );
     } else if database.code() == "42501" {
         let grants = command!("migrate grants --role NAME");
-        failure = failure.hint(format!("ask for the privileges that {grants} prints"));
+        failure = failure.hint(format!("request the privileges listed by {grants}"));
     }
     if status == ExitStatus::Schema {
         let doctor = command!("doctor");
-        failure = failure.hint(format!("run {doctor}: the schema is not what this command expects"));
+        failure = failure.hint(format!("the schema is not what this command expects; run {doctor}"));
     }
     if let Some(hint) = database.hint() {
-        failure = failure.hint(format!("read the server's hint: {hint}"));
+        failure = failure.hint(format!("PostgreSQL suggests: {hint}"));
     }
     failure.because(Refusal { code: database.code().to_owned(), message: database.message().to_owned() })
 }
@@ -69,28 +69,24 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
     match sqlstate {
         "55P03" => (
             ExitStatus::Conflict,
-            Some("try again: another session holds a lock on these rows; `--lock-timeout` waits longer"),
+            Some("another session has locked these rows; try again or raise `--lock-timeout`"),
         ),
-        "40001" | "40P01" => {
-            (ExitStatus::Conflict, Some("try again: the change met another one and was rolled back"))
-        }
-        "57014" => (ExitStatus::Timeout, Some("narrow the question or raise `--statement-timeout`")),
+        "40001" | "40P01" => (
+            ExitStatus::Conflict,
+            Some("the change conflicted with another transaction and was rolled back; try again"),
+        ),
+        "57014" => (ExitStatus::Timeout, Some("narrow the query or raise `--statement-timeout`")),
         "25P03" | "25P04" => (ExitStatus::Timeout, None),
         "2201B" => (
             ExitStatus::Usage,
-            Some(
-                "write a regular expression as PostgreSQL reads it; a backslash takes the next character literally",
-            ),
+            Some("use PostgreSQL regular expression syntax; escape special characters with a backslash"),
         ),
         // These three are our own (migration 0008).
         NEEDS_APPROVER => (ExitStatus::Declined, None),
         "WB002" => (ExitStatus::Conflict, None),
-        "WB003" => (
-            ExitStatus::Forbidden,
-            Some("ask a second person, who logs in with a database role of their own"),
-        ),
+        "WB003" => (ExitStatus::Forbidden, Some("ask an approver who logs in with their own database role")),
         "42501" => (ExitStatus::Forbidden, None),
-        "25006" => (ExitStatus::Forbidden, Some("connect to the primary: this server accepts no changes")),
+        "25006" => (ExitStatus::Forbidden, Some("this server is read-only; connect to the primary")),
         "42P01" | "42703" | "42883" | "3F000" | "42725" => (ExitStatus::Schema, None),
         "57P01" | "57P02" | "57P03" | "57P05" => {
             (ExitStatus::Unavailable, Some("try again when the server is back"))
@@ -106,7 +102,7 @@ fn driver_failure(doing: &str, error: sqlx::Error) -> Error {
         sqlx::Error::Io(_) | sqlx::Error::Tls(_) | sqlx::Error::WorkerCrashed | sqlx::Error::PoolClosed => {
             Error::new(
                 ExitStatus::Unavailable,
-                format!("could not {doing}: the connection to the server is gone"),
+                format!("could not {doing}: the connection to the server was lost"),
             )
             .hint(format!(
                 "try again when the server is back; {} shows whether a change was recorded",

@@ -51,7 +51,7 @@ impl Store {
     /// Names are per database and shared by all of our processes. If the target has several servers, the store sticks
     /// to the one that holds the locks.
     pub async fn try_lock(&mut self, names: &[String]) -> Result<Attempt> {
-        let doing = "take the lock of its name";
+        let doing = "acquire the named lock";
         let connect::Opened { mut connection, target } =
             connect::open(self.target(), self.limits().connect).await?;
         self.stay_on(target);
@@ -85,7 +85,7 @@ impl NamedLock {
             Ok(Ok(_)) => Ok(()),
             _ => Err(Error::new(
                 ExitStatus::Unavailable,
-                "the connection that held the lock is gone, and another run may have begun",
+                "the connection that held the lock was lost, so another run may have started",
             )
             .hint("run it again")),
         }

@@ -33,7 +33,7 @@ impl Store {
             // Let the ordinary way of connecting explain any other failure.
             _ => connect::open(&target, limit).await?.connection,
         };
-        let doing = "learn whether a pooler stands between";
+        let doing = "detect a connection pooler";
         let row = bare(DIRECT).fetch_one(&mut connection).await.map_err(|error| failure(doing, error))?;
         let direct: Option<bool> = row.try_get("direct").map_err(|error| failure(doing, error))?;
         // A failure to close the connection is harmless.
@@ -58,10 +58,11 @@ impl Store {
                 Ok(true)
             }
             Ok(Err(sqlx::Error::Tls(_))) => Ok(false),
-            Ok(Err(error)) => Err(failure("learn whether the connection is encrypted", error)),
-            Err(_) => {
-                Err(Error::new(ExitStatus::Timeout, "could not learn whether the connection is encrypted"))
-            }
+            Ok(Err(error)) => Err(failure("determine whether the connection is encrypted", error)),
+            Err(_) => Err(Error::new(
+                ExitStatus::Timeout,
+                "could not determine whether the connection is encrypted",
+            )),
         }
     }
 
@@ -70,10 +71,8 @@ impl Store {
         if self.is_direct().await? {
             return Ok(());
         }
-        Err(Error::config(
-            "a pooler stands between this program and the server; migrations need a direct connection",
-        )
-        .hint("name the server itself with `--database-url` or a profile of its own"))
+        Err(Error::config("the connection goes through a pooler, but migrations need a direct connection")
+            .hint("connect directly to the server with `--database-url` or a separate profile"))
     }
 }
 

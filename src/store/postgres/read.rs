@@ -200,7 +200,7 @@ impl ReadTx<'_> {
 
     /// Sets the timeout for each later statement.
     pub async fn limit(&mut self, limit: Duration) -> Result<()> {
-        self.batch("set a time limit", [Statement::limit(limit)]).await.map(drop)
+        self.batch("set a timeout", [Statement::limit(limit)]).await.map(drop)
     }
 
     /// Queues the settings again after the transaction has ended, because the next batch runs as its own transaction.

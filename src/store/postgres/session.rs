@@ -207,7 +207,7 @@ impl Store {
             && !schemas.iter().all(|schema| schema == service)
         {
             return Err(Error::usage(format!(
-                "the operation is about service '{service}', not the one of --schema"
+                "the operation belongs to service '{service}', which doesn't match --schema"
             )));
         }
         self.scope = Scope::Named(vec![service.to_owned()]);
@@ -369,7 +369,7 @@ pub(in crate::store) async fn learn(
     let rows = sqlx::raw_sql(AssertSqlSafe(ask)).fetch_all(connection).await;
     let rows = rows.map_err(|error| failure(doing, error))?;
     let Some((begun, relations)) = rows.split_first() else {
-        return Err(Error::bug("a transaction began at no time"));
+        return Err(Error::bug("the transaction has no start time"));
     };
     let begun = TransactionStart::from_row(begun).map_err(|error| failure(doing, error))?;
     let capabilities = (probe.choose)(relations, schema).map_err(|error| failure(doing, error))?;

@@ -67,5 +67,5 @@ pub async fn open_operations(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<V
     }
     let service = tx.capabilities().service.clone();
     let list = statement(OPEN).bind(service).bind(limit);
-    tx.rows("look at the operations", list).await.map(Some)
+    tx.rows("read the operations", list).await.map(Some)
 }

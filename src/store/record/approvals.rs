@@ -103,7 +103,7 @@ pub async fn set_rule(tx: &mut AuditedTx<'_>, rule: &Rule) -> Result<()> {
 
 pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) -> Result<()> {
     let take = statement(DROP_RULE).bind(action.to_owned()).bind(environment.to_owned());
-    tx.execute("take away the rule", take).await.map(drop)
+    tx.execute("remove the rule", take).await.map(drop)
 }
 
 /// A second person's decision on a plan.
@@ -125,7 +125,7 @@ impl Decision {
 /// Lets the transaction's operation proceed without its required approval, and marks it permanently.
 pub async fn break_glass(tx: &mut AuditedTx<'_>) -> Result<()> {
     let break_glass = statement(BREAK_GLASS).bind(tx.operation_id());
-    tx.execute("go on without an approval", break_glass).await.map(drop)
+    tx.execute("continue without approval", break_glass).await.map(drop)
 }
 
 impl Store {
@@ -135,7 +135,7 @@ impl Store {
         let propose = async |tx: &mut AuditedTx<'_>| {
             operations::start(tx, request).await?;
             let name = statement(PROPOSE).bind(request.operation_id).bind(request.named.clone());
-            tx.execute("note what it is about", name).await?;
+            tx.execute("record what needs approval", name).await?;
             let plan = bulk::keep(tx).await?;
             operations::append_audit(tx).await?;
             Ok(plan)
@@ -213,18 +213,18 @@ impl Store {
             tx.learn_xid().await?;
             if decision == Decision::Rejected {
                 let stop = statement(STOP).bind(tx.operation_id());
-                tx.execute("wait for the chunks that are on their way", stop).await?;
+                tx.execute("wait for chunks in progress", stop).await?;
             }
             let decide = statement(DECIDE)
                 .bind(tx.operation_id())
                 .bind(digest.to_owned())
                 .bind(decision.name())
                 .bind(Json(by.record.clone()));
-            let decided = tx.execute("decide about the operation", decide).await;
+            let decided = tx.execute("record the approval decision", decide).await;
             decided.map(drop).map_err(|error| match (error.status(), decision) {
                 (ExitStatus::Forbidden, Decision::Approved) => error.hint(approver()),
                 (ExitStatus::Forbidden, Decision::Rejected) => error.hint(approver()).hint(format!(
-                    "who planned it ends it with {}",
+                    "the person who planned it can cancel it with {}",
                     command!("operation cancel {}", request.operation_id)
                 )),
                 _ => error,
@@ -236,7 +236,7 @@ impl Store {
 
 fn approver() -> String {
     let grants = command!("migrate grants --role NAME --approver");
-    format!("who approves or rejects needs what {grants} prints")
+    format!("approvers need the privileges listed by {grants}")
 }
 
 /// Copies `by` and adds a field to its audit record.

@@ -209,7 +209,7 @@ pub async fn records(
     tx.capabilities().require_operator_schema()?;
     let since = since.map(|bound| bound.fix(tx.now()));
     let records = statement(RECORDS).bind(after).bind(since).bind(limit);
-    tx.rows("read the audit", records).await
+    tx.rows("read the audit log", records).await
 }
 
 /// The expected and the actual end of the chain.
@@ -226,7 +226,7 @@ pub struct Head {
 /// The head of the chain, or `None` if somebody deleted it.
 pub async fn head(tx: &mut ReadTx<'_>) -> Result<Option<Head>> {
     tx.capabilities().require_approvals()?;
-    tx.optional("read the head of the audit", statement(HEAD)).await
+    tx.optional("read the head of the audit log", statement(HEAD)).await
 }
 
 /// An audit record that disagrees with the stored data.
@@ -250,13 +250,13 @@ pub async fn difference(
     right: Option<i64>,
 ) -> Result<Option<Difference>> {
     let compare = statement(DIFFERENCES).bind(first).bind(last).bind(right).bind(None::<i32>);
-    tx.optional("compare the audit with the operations", compare).await
+    tx.optional("compare the audit log with the operations", compare).await
 }
 
 /// The [`head`] of the chain and its last `count` records.
 pub async fn end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<(Head, Vec<Record>)>> {
     tx.capabilities().require_approvals()?;
-    const DOING: &str = "read the end of the audit";
+    const DOING: &str = "read the end of the audit log";
     let [head, records] = tx.batch(DOING, ask_end(count)).await?;
     let records = read(DOING, &records)?;
     Ok(read(DOING, &head)?.pop().map(|head| (head, records)))
@@ -269,7 +269,7 @@ fn ask_end(count: i32) -> [Statement; 2] {
 
 /// Runs [`difference`] on the last `count` records. Returns `None` after half a second.
 pub async fn difference_at_end(tx: &mut ReadTx<'_>, count: i32) -> Result<Option<Option<Difference>>> {
-    const DOING: &str = "compare the audit with the operations";
+    const DOING: &str = "compare the audit log with the operations";
     let [found] = tx.batch_within(DOING, None, [ask_difference(count)]).await?;
     found.map(|found| Ok(read(DOING, &found)?.pop())).transpose()
 }
@@ -293,6 +293,6 @@ pub fn ask_about_end(tx: &ReadTx<'_>, count: i32) -> Vec<Statement> {
 /// The oldest operation without an audit record.
 pub async fn unrecorded(tx: &mut ReadTx<'_>) -> Result<Option<Uuid>> {
     let unrecorded = statement(UNRECORDED);
-    let found: Vec<Uuid> = tx.ids("look for operations without record", unrecorded).await?;
+    let found: Vec<Uuid> = tx.ids("look for operations without an audit record", unrecorded).await?;
     Ok(found.first().copied())
 }

@@ -99,7 +99,7 @@ impl Store {
                 if mode == Mode::Apply && !request.named.is_empty() && leaves_record(&error) {
                     return Err(match self.record_failure(request, &error).await {
                         Ok(()) => error,
-                        Err(_) => error.hint("note that this failure could not be recorded in the audit"),
+                        Err(_) => error.hint("this failure could not be recorded in the audit log"),
                     });
                 }
                 Err(error)
@@ -184,7 +184,7 @@ impl Store {
         missing
             .unwrap_or_default()
             .into_iter()
-            .fold(error, |error, grant| error.hint(format!("have the owner of the schema run `{grant}`")))
+            .fold(error, |error, grant| error.hint(format!("ask the schema owner to run `{grant}`")))
     }
 
     /// Returns the value of `work` and, if the commit is in doubt, its error and the transaction id.
@@ -259,7 +259,7 @@ impl Store {
         let operation_id = request.operation_id;
         // In a bulk operation this was only one chunk, so say nothing about the others.
         let (what, nothing) = match self.progress().unfinished() {
-            Some(_) => ("what was under way", "what was under way was not done"),
+            Some(_) => ("the current chunk", "the current chunk was not applied"),
             None => ("the change", "nothing was changed"),
         };
         for _ in 0..10 {
@@ -268,7 +268,7 @@ impl Store {
                 Ok(Some("committed")) => {
                     return Error::new(
                         ExitStatus::Unavailable,
-                        format!("the connection was lost, but {what} is committed"),
+                        format!("the connection was lost, but {what} was committed"),
                     )
                     .hint(format!("run {} to see what was done", command!("audit show {operation_id}")))
                     .because(error);
@@ -286,10 +286,10 @@ impl Store {
         }
         Error::new(
             ExitStatus::Unavailable,
-            "the connection was lost while the change was being committed; it is not known whether it was",
+            "the connection was lost during commit; the change may or may not have been applied",
         )
         .hint(format!(
-            "run {} when the server is back: if the record is there, the change was made",
+            "run {} when the server is back; if the audit record exists, the change was applied",
             command!("audit show {operation_id}")
         ))
         .because(error)

@@ -116,7 +116,7 @@ where
     T: for<'r> FromRow<'r, PgRow>,
 {
     let [rows] = tx.batch(doing, [ask]).await?;
-    read(doing, &rows)?.pop().ok_or_else(|| Error::bug("a statement that has one row had none"))
+    read(doing, &rows)?.pop().ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
 
 /// A record that somebody silenced a check.
@@ -146,6 +146,9 @@ fn require_records(tx: &ReadTx<'_>) -> Result<()> {
     if tx.capabilities().operations_readable {
         return Ok(());
     }
-    Err(Error::new(ExitStatus::Forbidden, "this role may not read the records of schema 'whizbang_operator'")
-        .hint(format!("ask for the privileges that {} prints", command!("migrate grants --role NAME"))))
+    Err(Error::new(
+        ExitStatus::Forbidden,
+        "this role is not allowed to read the tables in schema 'whizbang_operator'",
+    )
+    .hint(format!("request the privileges listed by {}", command!("migrate grants --role NAME"))))
 }

@@ -57,7 +57,7 @@ pub async fn of_letters(
         // Run the query even without ids, so that a broken one is noticed with the first messages.
         let standings = match standings(tx, definition, &ids).await? {
             Err(error) if !may_be_unknown => {
-                let unknown = "which sagas are closed, whose messages must not run again";
+                let unknown = "which sagas are closed (their messages must not run again)";
                 return Err(unanswered(error, unknown, &format!("[saga.{}]", definition.name)));
             }
             standings => standings.map_err(|error| error.with_causes()),

@@ -35,7 +35,7 @@ pub async fn leftovers(tx: &mut ReadTx<'_>, streams: Option<&[Uuid]>) -> Result<
         return Ok(Vec::new());
     }
     let find = statement(LEFTOVERS).bind(streams.map(<[Uuid]>::to_vec)).bind(tx.service());
-    tx.rows("look for what is left of purged streams", find).await
+    tx.rows("find the remaining data of purged streams", find).await
 }
 
 /// Deletes the saved rows of these streams, and returns their number by stream. This locks the audit chain until the

@@ -264,7 +264,7 @@ pub async fn named(
 ) -> Result<Vec<Finding>> {
     tx.capabilities().require_findings()?;
     let find = statement(NAMED).bind(any(services.to_vec())).bind(ids.to_vec()).bind(keys.to_vec());
-    let rows: Vec<Row> = tx.rows("find the findings", find).await?;
+    let rows: Vec<Row> = tx.rows("look up the findings", find).await?;
     Ok(rows.into_iter().map(Finding::from).collect())
 }
 
@@ -347,16 +347,16 @@ pub async fn resolve(
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, _)| *ordinal).collect::<Vec<_>>())
         .bind(ids.clone());
-    let recorded = tx.execute("record the findings as they were", before).await?;
+    let recorded = tx.execute("save the previous state of the findings", before).await?;
     if recorded != items.len() as u64 {
-        return Err(Error::bug("a finding that is locked is gone"));
+        return Err(Error::bug("a locked finding no longer exists"));
     }
     let resolve = statement(RESOLVE)
         .bind(tx.operation_id())
         .bind(evidence.to_owned())
         .bind(ids)
         .bind(items.iter().map(|(_, finding)| finding.digest.clone()).collect::<Vec<_>>());
-    tx.ids("settle the findings", resolve).await
+    tx.ids("resolve the findings", resolve).await
 }
 
 /// Drops the violations whose findings a person has resolved.

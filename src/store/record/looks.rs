@@ -53,10 +53,12 @@ impl Store {
         let capabilities = tx.capabilities();
         capabilities.require_operator_schema()?;
         if !capabilities.operations_readable {
-            return Err(Error::schema("this role may not read schema 'whizbang_operator'").hint(format!(
-                "ask for what {} prints",
-                command!("migrate grants --role NAME --read-only")
-            )));
+            return Err(Error::schema("this role is not allowed to read schema 'whizbang_operator'").hint(
+                format!(
+                    "request the privileges listed by {}",
+                    command!("migrate grants --role NAME --read-only")
+                ),
+            ));
         }
         let (service, era) = match capabilities.service.as_str() {
             "" => (service, ""),
@@ -81,11 +83,12 @@ impl Store {
         let record = statement(RECORD)
             .bind(Json(look))
             .bind(messages.map(|count| i64::try_from(count).unwrap_or(i64::MAX)));
-        let look: Look = tx.row("record who looked", record).await.map_err(|error| match error.status() {
-            ExitStatus::Schema => older_schema(),
-            _ => error,
-        })?;
+        let look: Look =
+            tx.row("record the payload view", record).await.map_err(|error| match error.status() {
+                ExitStatus::Schema => older_schema(),
+                _ => error,
+            })?;
         let end = if look.recorded { "COMMIT" } else { "ROLLBACK" };
-        tx.control("record who looked", end).await
+        tx.control("record the payload view", end).await
     }
 }

@@ -44,7 +44,7 @@ queries! {
 }
 
 const TOTALS: &str = "record the totals";
-const LEARN_ID: &str = "learn the transaction's id";
+const LEARN_ID: &str = "get the transaction id";
 
 impl AuditedTx<'_> {
     /// Fetches the transaction id, in case the commit is lost. Call this before locking the audit chain.
@@ -74,7 +74,7 @@ pub(in crate::store) async fn start(tx: &mut AuditedTx<'_>, request: &Request) -
         .bind(env!("CARGO_PKG_VERSION"))
         .bind(era)
         .bind(request.actor.environment.clone());
-    tx.execute("begin the record of the change", start).await.map_err(|error| audit_failure(tx, error))?;
+    tx.execute("start recording the change", start).await.map_err(|error| audit_failure(tx, error))?;
     tx.parameters_recorded = *tx.parameters() == request.parameters;
     Ok(())
 }
@@ -195,7 +195,7 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
     let recorded =
         tx.execute("record the results", record).await.map_err(|error| audit_failure(tx, error))?;
     if recorded != items.len() as u64 {
-        return Err(Error::bug("an item was done whose dead letter is gone"));
+        return Err(Error::bug("the dead letter of a completed item no longer exists"));
     }
     tx.mark_recorded(items.iter().map(|(ordinal, ..)| *ordinal));
     Ok(())
@@ -246,7 +246,7 @@ struct TransactionStatus {
 /// Returns `committed`, `aborted` or `in progress`, or `None` if the server no longer knows the transaction.
 pub(super) async fn transaction_status(tx: &mut ReadTx<'_>, xid: &str) -> Result<Option<String>> {
     let status = statement(TRANSACTION_STATUS).bind(xid.to_owned());
-    let fate: TransactionStatus = tx.row("learn what became of the change", status).await?;
+    let fate: TransactionStatus = tx.row("determine the outcome of the change", status).await?;
     Ok(fate.status)
 }
 

@@ -92,7 +92,7 @@ struct HandledType {
 /// The fates of an operation's done items in order, optionally only those below ordinal `below`.
 pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, below: Option<i32>) -> Result<Vec<ItemFate>> {
     tx.capabilities().require_dead_letters()?;
-    let doing = "look at what became of the items";
+    let doing = "read the item outcomes";
     let find = statement(ITEMS).bind(operation).bind(below).bind(ERROR_TEXT);
     let items: Vec<Item> = tx.rows(doing, find).await?;
     let mut rows: BTreeMap<i32, Row> = BTreeMap::new();
@@ -179,7 +179,7 @@ async fn receptors(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<BTreeSet<Uuid>
     };
     let ids: Vec<Uuid> = gone.iter().map(|item| item.message_id).collect();
     let find = statement(RECEPTORS).bind(ids).bind(since);
-    tx.ids("look at what receptors handled", find).await
+    tx.ids("check what receptors have handled", find).await
 }
 
 /// The rules by which the service deletes unhandled messages (facts §6.11).
@@ -202,7 +202,7 @@ async fn deletions(tx: &mut ReadTx<'_>, gone: &[&Item]) -> Result<Deletions> {
     let mut handled = None;
     if gone.iter().any(|item| item.is_of_inbox()) && tx.capabilities().table("wh_message_associations") {
         let find = statement(HANDLED);
-        let found: Vec<HandledType> = tx.rows("look at what is handled", find).await?;
+        let found: Vec<HandledType> = tx.rows("check which messages were handled", find).await?;
         // An empty registry says nothing about any type.
         handled = (!found.is_empty()).then(|| found.into_iter().map(|row| row.text).collect());
     }

@@ -84,7 +84,7 @@ columns!(Row {
 
 impl Row {
     fn known(self) -> Result<RecordedRepair> {
-        let unknown = |word: &str| Error::schema(format!("this program does not know the repair '{word}'"));
+        let unknown = |word: &str| Error::schema(format!("unknown repair '{word}'"));
         Ok(RecordedRepair {
             repair: repair::Repair::named(&self.action).ok_or_else(|| unknown(&self.action))?,
             state: State::ALL
@@ -136,7 +136,7 @@ pub struct Holding {
 
 /// The holds of a repair attempt that are still in place, newest first.
 pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding>> {
-    tx.rows("look up what is held", statement(HELD).bind(operation)).await
+    tx.rows("look up the held repairs", statement(HELD).bind(operation)).await
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -204,7 +204,7 @@ impl Store {
             }
             let go_ahead = statement(GO_AHEAD).bind(key).bind(tx.operation_id()).bind(outside);
             if tx.execute("record the repair", go_ahead).await? == 0 {
-                return Ok(Err(Refusal::new("locked", "another session took the repair up")));
+                return Ok(Err(Refusal::new("locked", "another session has taken over the repair")));
             }
             let Callee::Sql(sql) = &call.what else { return Ok(Ok(())) };
             let version = begin.saga.version.as_deref().unwrap_or_default();
@@ -226,7 +226,7 @@ impl Store {
         let let_go = async |tx: &mut AuditedTx<'_>| {
             let end =
                 statement(LET_GO).bind(key).bind(tx.operation_id()).bind(left.name()).bind(why.to_owned());
-            tx.execute("record that the repair is not made", end).await
+            tx.execute("record that the repair was not made", end).await
         };
         Ok(self.transact(request, Mode::Apply, let_go).await.map(drop)?)
     }
@@ -256,7 +256,7 @@ impl Store {
                     .bind(result.remains.clone())
                     .bind(result.why.clone())
                     .bind(before);
-                tx.execute("record what became of the repair", end).await?;
+                tx.execute("record the result of the repair", end).await?;
             }
             Ok::<(), Error>(())
         };
@@ -295,7 +295,7 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
         .bind(tx.operation_id())
         .bind(begin.before.map(|before| before.state.name()));
     let started: Vec<Uuid> = tx.ids("record the repair", start).await?;
-    Ok(started.is_empty().then(|| Refusal::new("locked", "another session was first to repair it")))
+    Ok(started.is_empty().then(|| Refusal::new("locked", "another session started repairing it first")))
 }
 
 /// Refuses if the saga's version, state or update time has changed since the repair was decided.
@@ -304,17 +304,18 @@ async fn moved(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
     let found = sagas::find_in_savepoint(tx, begin.definition, &ids).await??;
     let fence = |saga: &Saga| (saga.version.clone(), saga.state.clone(), saga.updated_at);
     let moved = match found.as_slice() {
-        [] => "the saga is gone".to_owned(),
+        [] => "the saga no longer exists".to_owned(),
         [_, _, ..] => {
-            let why = format!("the query of saga.{} gives several rows for it", begin.definition.name);
+            let why =
+                format!("the query of saga.{} returned more than one row for it", begin.definition.name);
             return Ok(Some(Refusal::new("ambiguous", why)));
         }
         [now] if fence(now) == fence(begin.saga) => return Ok(None),
         [now] => match (&begin.saga.version, &now.version) {
             (Some(before), Some(now)) if before != now => {
-                format!("the saga moved on: it has version {now}, not {before}")
+                format!("the saga has changed: it is at version {now}, not {before}")
             }
-            _ => "the saga moved on since it was looked at".to_owned(),
+            _ => "the saga has changed since it was checked".to_owned(),
         },
     };
     Ok(Some(Refusal::new("moved", moved)))

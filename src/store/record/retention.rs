@@ -93,7 +93,7 @@ pub async fn parts(tx: &mut ReadTx<'_>, older_than: Duration) -> Result<Vec<Part
     tx.capabilities().require_approvals()?;
     let service = tx.capabilities().service.clone();
     let find = statement(PARTS).bind(service).bind(older_than.as_secs_f64());
-    tx.rows("look for what can be pruned", find).await
+    tx.rows("find saved rows to prune", find).await
 }
 
 #[derive(FromRow)]
@@ -107,7 +107,7 @@ struct NeededImage {
 pub async fn needed(tx: &mut ReadTx<'_>, parts: &[PartKey]) -> Result<BTreeMap<PartKey, Vec<i32>>> {
     let (ids, chunks): (Vec<Uuid>, Vec<Option<i32>>) = parts.iter().copied().unzip();
     let find = statement(NEEDED).bind(ids).bind(chunks);
-    let found: Vec<NeededImage> = tx.rows("look at which images are needed", find).await?;
+    let found: Vec<NeededImage> = tx.rows("check which saved rows are still needed", find).await?;
     let mut needed: BTreeMap<PartKey, Vec<i32>> = BTreeMap::new();
     for item in found {
         needed.entry((item.operation_id, item.chunk)).or_default().push(item.ordinal);
@@ -133,12 +133,12 @@ pub async fn prune(
         .bind(chunks)
         .bind(keep_operations)
         .bind(keep_ordinals);
-    tx.rows("prune the images", prune).await
+    tx.rows("prune the saved rows", prune).await
 }
 
 /// Returns `None` if nothing was pruned, or if our schema predates pruning.
 pub async fn pruned(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Pruned>> {
-    tx.optional("look at what was pruned", ask_pruned(tx, operation)).await
+    tx.optional("check what was pruned", ask_pruned(tx, operation)).await
 }
 
 /// The query behind [`pruned`], for prefetching.

@@ -84,7 +84,7 @@ pub async fn done(
     ids: &[Uuid],
     by_message: bool,
 ) -> Result<Vec<DoneItem>> {
-    tx.rows("look at what the operation did", ask_done(operation, ids, by_message)).await
+    tx.rows("read the operation's changes", ask_done(operation, ids, by_message)).await
 }
 
 /// The query behind [`done`], for prefetching.
@@ -106,7 +106,7 @@ pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<(Option<Las
     tx.capabilities().require_approvals()?;
     let find = statement(LAST_CHANGE).bind(actor.to_owned()).bind(tx.service());
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
-        tx.row("look for the last change", find).await?;
+        tx.row("find the last change", find).await?;
     Ok((id.zip(is_older).map(|(id, is_older)| LastChange { id, is_older }), unfinished))
 }
 
@@ -116,7 +116,7 @@ pub async fn events_added(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -
         return Ok(BTreeSet::new());
     }
     let find = about(EVENTS_ADDED, operation, items);
-    ordinals(tx, "look for events that stay", find).await
+    ordinals(tx, "check for events that will remain", find).await
 }
 
 /// The items whose projections the service told to rewind during recovery.
@@ -125,7 +125,7 @@ pub async fn rewinds(tx: &mut ReadTx<'_>, operation: Uuid, items: &[i32]) -> Res
         return Ok(BTreeSet::new());
     }
     let find = about(REWINDS, operation, items);
-    ordinals(tx, "look for projections that rewind", find).await
+    ordinals(tx, "look for projections that will rewind", find).await
 }
 
 /// Reads the id of the reverted operation from an undo's parameters.

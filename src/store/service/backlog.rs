@@ -60,7 +60,7 @@ impl FromRow<'_, PgRow> for Scheduled {
         let (table, waits): (String, String) = (row.try_get("source_table")?, row.try_get("waits")?);
         let unknown = |column: &str| sqlx::Error::ColumnDecode {
             index: column.to_owned(),
-            source: "unknown word".into(),
+            source: "unknown value".into(),
         };
         Ok(Self {
             table: WorkTable::from_wh_name(&table).ok_or_else(|| unknown("source_table"))?,

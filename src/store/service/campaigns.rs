@@ -124,9 +124,10 @@ pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>>
 
 fn missing(service: &str) -> Error {
     Error::schema(format!(
-        "service '{service}' cannot release held dead letters together: Whizbang can since September 2026"
+        "service '{service}' cannot release held dead letters as a group; this needs Whizbang from \
+         September 2026 or later"
     ))
-    .hint("upgrade the service's Whizbang library, or put them back by a replay with `--status held` and a filter")
+    .hint("upgrade the service's Whizbang library, or replay them with `--status held` and a filter")
 }
 
 /// Whether the service has recorded any campaign. Unlike [`list`], this reads no dead letters.

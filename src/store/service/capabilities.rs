@@ -145,10 +145,13 @@ impl Capabilities {
             return Ok(());
         }
         Err(Error::schema(format!(
-            "service '{}' keeps no dead letters: table wh_dead_letters is missing in its schema and in public",
+            "service '{}' has no dead-letter table: wh_dead_letters is in neither its schema nor public",
             self.service
         ))
-        .hint("upgrade the service's Whizbang library to June 2026 or later; until then a failing row is tried again without end")
+        .hint(
+            "upgrade the service's Whizbang library to June 2026 or later; until then, failing rows are \
+         retried indefinitely",
+        )
         .hint(format!(
             "run {} and {}, which work without dead letters",
             command!("poison list"),
@@ -166,7 +169,7 @@ impl Capabilities {
                     self.service
                 ))
                 .hint(format!(
-                    "run {}; this version of the program does not know where that is kept now",
+                    "run {}; this version of whizbang doesn't know where that data is stored now",
                     command!("doctor")
                 )));
             }
@@ -188,7 +191,7 @@ impl Capabilities {
         if self.findings && self.approvals {
             return Ok(());
         }
-        Err(Error::schema("schema 'whizbang_operator' keeps no findings yet").hint(run_migrations()))
+        Err(Error::schema("schema 'whizbang_operator' has no findings table yet").hint(run_migrations()))
     }
 
     pub fn require_repairs(&self) -> Result<()> {
@@ -208,7 +211,7 @@ impl Capabilities {
         if self.operator_schema {
             return Ok(());
         }
-        Err(Error::schema("schema 'whizbang_operator', which keeps the record of every change, is missing")
+        Err(Error::schema("schema 'whizbang_operator', which stores the audit log, is missing")
             .hint(run_migrations()))
     }
 }
@@ -240,7 +243,7 @@ pub fn run_migrations() -> String {
 }
 
 pub(in crate::store) fn older_schema() -> Error {
-    Error::schema("schema 'whizbang_operator' is of an older version of this program").hint(run_migrations())
+    Error::schema("schema 'whizbang_operator' is from an older version of whizbang").hint(run_migrations())
 }
 
 /// Catches names that the probe does not list, because they would always appear to be missing.

@@ -104,8 +104,11 @@ impl Store {
 pub(in crate::store) fn require_service(capabilities: &Capabilities, schema: Option<&str>) -> Result<()> {
     if capabilities.locked_out {
         let service = &capabilities.service;
-        return Err(Error::new(ExitStatus::Forbidden, format!("this role may not use schema '{service}'"))
-            .hint(format!("ask for the privileges that {} prints", command!("migrate grants --role NAME"))));
+        return Err(Error::new(
+            ExitStatus::Forbidden,
+            format!("this role is not allowed to use schema '{service}'"),
+        )
+        .hint(format!("request the privileges listed by {}", command!("migrate grants --role NAME"))));
     }
     if !capabilities.service.is_empty() {
         return Ok(());
@@ -116,12 +119,12 @@ pub(in crate::store) fn require_service(capabilities: &Capabilities, schema: Opt
         Some(schema) => Err(Error::schema(format!("schema '{schema}' has no wh_outbox"))
             .hint(format!("choose one of: {}", services.join(", ")))),
         None => Err(Error::usage(format!("the database has several services: {}", services.join(", ")))
-            .hint("name one with `--schema`; reads also take `--all-schemas`")),
+            .hint("choose one with `--schema`; read-only commands also accept `--all-schemas`")),
     }
 }
 
 fn no_service() -> Error {
-    Error::new(ExitStatus::Schema, "no schema of this database has a wh_outbox that this role can see")
+    Error::new(ExitStatus::Schema, "no schema in this database has a wh_outbox table that this role can see")
         .hint(format!("check the database name with {}", command!("config show --origin")))
         .hint(format!(
             "run {} to create a Whizbang schema in an empty database",

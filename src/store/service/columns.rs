@@ -253,7 +253,7 @@ pub(in crate::store) async fn of_images(
     operation: Uuid,
     ordinals: &[i32],
 ) -> Result<BTreeSet<String>> {
-    let keys: Vec<Key> = tx.rows("look at what was recorded", ask_of_images(operation, ordinals)).await?;
+    let keys: Vec<Key> = tx.rows("read the saved rows", ask_of_images(operation, ordinals)).await?;
     Ok(keys.into_iter().map(|row| row.key).collect())
 }
 

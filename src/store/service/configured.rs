@@ -83,16 +83,17 @@ pub async fn each(
 /// `unknown` completes "it is not known ..", and `section` locates the query, such as `[saga.checkout]`.
 pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
     // Earlier chunks of a bulk change may be committed, so the message makes no claim about what changed.
-    let message = format!("it is not known {unknown}");
+    let message = format!("cannot determine {unknown}");
     if is_invalid_query(&error) {
         return Error::config(message)
             .because(error)
-            .hint(format!("mend the query of {section} in the configuration file"));
+            .hint(format!("fix the query of {section} in the configuration file"));
     }
     let explained = Error::new(error.status(), message);
     let explained = match error.status() {
-        ExitStatus::Timeout => explained
-            .hint(format!("give the query of {section} more time: its `timeout`, or `--statement-timeout`")),
+        ExitStatus::Timeout => {
+            explained.hint(format!("raise the `timeout` of {section}, or `--statement-timeout`"))
+        }
         _ => error.hints().iter().fold(explained, |explained, hint| explained.hint(hint)),
     };
     explained.because(error)
@@ -123,7 +124,7 @@ pub(in crate::store) async fn effect(
     for argument in &arguments[..named.unwrap_or_default()] {
         statement = statement.bind((*argument).to_owned());
     }
-    tx.execute("make the repair", statement).await
+    tx.execute("run the repair", statement).await
 }
 
 /// Substitutes `query` for the text between `FROM (` and `) AS q` in `wrapper`. The query goes on its own lines because it

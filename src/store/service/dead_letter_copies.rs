@@ -97,7 +97,7 @@ pub struct ColumnName {
 
 pub async fn columns(tx: &mut ReadTx<'_>) -> Result<Vec<ColumnName>> {
     tx.capabilities().require_dead_letters()?;
-    tx.rows("look at the columns", statement(COLUMNS)).await
+    tx.rows("read the columns", statement(COLUMNS)).await
 }
 
 pub fn csv_line<'f>(fields: impl IntoIterator<Item = Option<&'f str>>, text: &mut String) {
@@ -251,7 +251,7 @@ pub async fn fits(tx: &mut ReadTx<'_>, values: String) -> Result<bool> {
 
 async fn try_arrivals(tx: &mut ReadTx<'_>, lines: &[String]) -> Result<Option<Vec<Arrival>>> {
     let look = statement(IMPORT_LOOK).bind(lines.to_vec());
-    unless_invalid(tx, async |tx| tx.rows("compare with what is there", look).await).await
+    unless_invalid(tx, async |tx| tx.rows("compare with the existing dead letters", look).await).await
 }
 
 /// Returns `None` if the server cannot parse the input of `read`. The transaction stays usable.

@@ -135,7 +135,7 @@ async fn types_that_pass(
     }
     let texts = filters::dead_letters(ERROR_TEXTS, filter, admitted, FilterContext::by(tx));
     let (mut types, mut all) = (BTreeSet::new(), true);
-    tx.each("look at the errors", texts.bind(ERROR_TEXT), |row: Text| match exception_type(&row.text) {
+    tx.each("read the errors", texts.bind(ERROR_TEXT), |row: Text| match exception_type(&row.text) {
         Some(of) => drop(types.insert(format!("%{of}%"))),
         None => all = false,
     })
@@ -173,7 +173,7 @@ pub async fn groups(
         filters::unfiltered(sql, tx)
     };
     let mut signatures = ShapeCache::default();
-    tx.each("look at the errors", firsts.bind(ERROR_TEXT).bind(types), |row: TextRow| {
+    tx.each("read the errors", firsts.bind(ERROR_TEXT).bind(types), |row: TextRow| {
         let first = generations.entry(row.generation.clone()).or_insert(row.first_at);
         *first = row.first_at.min(*first);
         let found = row.text.as_deref().and_then(|text| signatures.get(text, (), || signature(text)));
@@ -193,7 +193,7 @@ pub async fn groups(
     .await?;
     let newest = if narrowed {
         let newest = statement(GENERATIONS);
-        let newest: Option<Generation> = tx.optional("look at the generations", newest).await?;
+        let newest: Option<Generation> = tx.optional("read the generations", newest).await?;
         newest.map(|row| row.generation)
     } else {
         generations.retain(|generation, _| is_build(generation));

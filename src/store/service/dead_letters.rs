@@ -212,7 +212,7 @@ pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<
         return Ok(BTreeSet::new());
     }
     let find = statement(BACK_IN_WORK).bind(ids.to_vec());
-    tx.ids("look whether the messages are back", find).await
+    tx.ids("check whether the messages were requeued", find).await
 }
 
 #[derive(FromRow)]
@@ -228,7 +228,7 @@ pub async fn put_back_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
         return Ok(BTreeMap::new());
     }
     let find = statement(PUT_BACK).bind(ids.to_vec());
-    let found: Vec<PutBack> = tx.rows("look what became of the messages", find).await?;
+    let found: Vec<PutBack> = tx.rows("check the outcome of the messages", find).await?;
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
 

@@ -71,7 +71,7 @@ pub struct Server {
 }
 
 pub async fn server(tx: &mut ReadTx<'_>) -> Result<Server> {
-    tx.row("ask the server about itself", statement(SERVER)).await
+    tx.row("read the server settings", statement(SERVER)).await
 }
 
 /// A function of the service with the arguments of each overload.
@@ -112,7 +112,7 @@ pub const REQUIRED: [&str; 5] = [
 pub async fn functions(tx: &mut ReadTx<'_>) -> Result<Vec<Function>> {
     let (service, shared) = (tx.capabilities().service.clone(), tx.capabilities().dead_letters_in_public);
     let functions = statement(FUNCTIONS).bind(CALLED.map(str::to_owned).to_vec()).bind(service).bind(shared);
-    tx.rows("look at the service's functions", functions).await
+    tx.rows("read the service's functions", functions).await
 }
 
 #[derive(Clone, Debug, Default)]
@@ -139,7 +139,7 @@ pub async fn indexes(tx: &mut ReadTx<'_>) -> Result<Indexes> {
     let tables: BTreeSet<&str> = wanted.iter().map(|wanted| wanted.table).collect();
     let tables: Vec<String> = tables.into_iter().map(str::to_owned).collect();
     let indexes = statement(INDEXES).bind(tables);
-    let found: Vec<IndexRow> = tx.rows("look at the indexes", indexes).await?;
+    let found: Vec<IndexRow> = tx.rows("read the indexes", indexes).await?;
     let serves = |wanted: &RecommendedIndex| {
         found.iter().filter(|found| found.valid).any(|found| {
             wanted.served_by(&Index {

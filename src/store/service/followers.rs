@@ -32,7 +32,8 @@ pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<
         WorkTable::Perspective => statement(PERSPECTIVE).bind(of.to_vec()).bind(ROWS),
         WorkTable::Inbox => return Ok(Some(Vec::new())),
     };
-    let line: Option<Vec<QueuedRow>> = tx.rows_in_time("look at what waits behind the rows", find).await?;
+    let line: Option<Vec<QueuedRow>> =
+        tx.rows_in_time("check for messages waiting behind the rows", find).await?;
     Ok(line.filter(|line| (line.len() as i64) < ROWS))
 }
 

@@ -55,7 +55,7 @@ queries! {
         needs: ["wh_partition_ownership", "wh_settings", "wh_inbox_state"];
 }
 
-pub(super) const DOING: &str = "look for what keeps messages waiting";
+pub(super) const DOING: &str = "check why messages are waiting";
 
 pub(super) const MAY_CLAIM: &str = "wh_instance_may_claim";
 pub(super) const MAP_IS_VALID: &str = "wh_partition_map_is_valid";

@@ -131,7 +131,7 @@ struct CopyRow {
 
 /// Looks for the same dead letters in every other schema that has a dead letter table.
 pub async fn elsewhere(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<OtherSchemaCopies> {
-    let doing = "look into the other schemas";
+    let doing = "search the other schemas";
     let own = tx.capabilities().dead_letter_home().to_owned();
     let homes: Vec<DeadLetterSchema> = tx.rows(doing, statement(HOMES)).await?;
     let mut elsewhere = OtherSchemaCopies::default();

@@ -61,5 +61,5 @@ struct Busy {
 /// cannot inspect them.
 pub async fn others_work(tx: &mut ReadTx<'_>, lately: Duration) -> Result<bool> {
     let ask = statement(OTHERS_WORK).bind(lately.as_secs_f64() * 1000.0);
-    Ok(tx.row::<Busy>("see whether others work", ask).await?.others_work)
+    Ok(tx.row::<Busy>("check whether other instances are working", ask).await?.others_work)
 }

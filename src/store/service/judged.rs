@@ -282,7 +282,7 @@ async fn judged(
     }
     let now = tx.now();
     let (judge, mut cache) = (&asked.filter.judge, ShapeCache::default());
-    tx.each("look at the errors", all, |row: CaseRow| {
+    tx.each("read the errors", all, |row: CaseRow| {
         let error = row.error.as_deref().unwrap_or_default();
         let context =
             (row.failure_reason, row.attempts, row.message_type.clone(), judge.text_conditions(error));
@@ -295,7 +295,7 @@ async fn judged(
     .await?;
     if !found.repeated.is_empty() {
         let keys = Admitted(Some(found.repeated.keys().cloned().collect()));
-        let rows: Vec<CaseMember> = tx.rows("look for the rows that may be turned", which(keys)).await?;
+        let rows: Vec<CaseMember> = tx.rows("find the rows with repeated errors", which(keys)).await?;
         for rows in rows.chunks(BATCH_SIZE) {
             let messages: Vec<Uuid> = rows.iter().map(|row| row.message_id).collect();
             let deaths = deaths(tx, &messages).await?;
@@ -312,7 +312,7 @@ async fn judged(
     found.once.retain(|_, exception| asked.counts || exception.changes_match(asked.filter));
     if !found.once.is_empty() {
         // Few rows belong to a schedule, whereas there may be as many cases as rows. So the keys are compared here.
-        let rows: Vec<Scheduled> = tx.rows("look for what may run once only", once).await?;
+        let rows: Vec<Scheduled> = tx.rows("check for messages that must run only once", once).await?;
         for Scheduled { key, source_table, occurrence } in
             rows.iter().filter(|row| row.occurrence.runs_once())
         {
@@ -384,7 +384,7 @@ pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Deaths> {
         };
         deaths.0.entry(death.message_id).or_default().push(known);
     };
-    let doing = "look for former deaths";
+    let doing = "check for earlier dead letters";
     let there = statement(DEATHS).bind(messages);
     let gone = match tx.capabilities().operations_readable {
         true => statement(FORMER_DEATHS).bind(messages).bind(tx.service()).bind(ERROR_TEXT),
@@ -447,7 +447,7 @@ pub async fn note_guarantees(tx: &mut ReadTx<'_>, judge: &Judge, subjects: &mut 
         return Ok(());
     }
     let look = statement(SCHEDULES).bind(asked);
-    let found: Vec<Occurrence> = tx.rows("look for what may run once only", look).await?;
+    let found: Vec<Occurrence> = tx.rows("check for messages that must run only once", look).await?;
     let once: BTreeSet<Uuid> = found.iter().filter(|one| one.runs_once()).map(|one| one.id).collect();
     for subject in subjects.iter_mut().filter(|one| one.dead_letter_id.is_some_and(|id| once.contains(&id))) {
         subject.case.once = true;

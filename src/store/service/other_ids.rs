@@ -74,7 +74,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Ot
     }
     let there = tx.capabilities();
     let among = |there: bool, sql| if there { statement(sql).bind(ids) } else { statement(NOTHING) };
-    let doing = "look for what the ids are";
+    let doing = "identify the ids";
     let questions = [
         among(true, MESSAGES),
         among(true, EVENTS),

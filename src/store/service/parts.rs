@@ -36,7 +36,7 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-const DOING: &str = "choose a part of a large table";
+const DOING: &str = "choose which part of a large table to read";
 /// Rows that are scattered over the table, or whose error texts are read, cost about this many times as much.
 const COSTLY: i32 = 10;
 

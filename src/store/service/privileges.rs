@@ -222,7 +222,7 @@ pub fn configured_sql<'a>(sagas: &'a [Definition], invariants: &'a [Invariant]) 
 ///
 /// The service's tables can't be read in this transaction afterwards.
 pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Result<Vec<Privilege>> {
-    let doing = "look at the privileges";
+    let doing = "read the privileges";
     // With an empty search path, the catalog prints every name with its schema (facts §6.36).
     tx.control(doing, "SET LOCAL search_path = pg_catalog").await?;
     let needs = needs(tx.capabilities().dead_letters());
@@ -270,7 +270,7 @@ struct Role {
 /// The role that the session acts as.
 pub async fn role(tx: &mut ReadTx<'_>) -> Result<String> {
     let ask = statement(ROLE);
-    Ok(tx.row::<Role>("ask who is connected", ask).await?.role)
+    Ok(tx.row::<Role>("read the current role", ask).await?.role)
 }
 
 /// Returns the GRANT statements that the session's role still needs for a verb.

@@ -95,7 +95,7 @@ pub async fn details(
         .bind(ids.iter().map(|id| image(id).map(|(_, ordinal)| ordinal)).collect::<Vec<_>>())
         .bind(ids.iter().map(|id| found.events.get(id).copied()).collect::<Vec<_>>())
         .bind(tx.capabilities().orders_by_version());
-    let rows = tx.decoded::<DetailsRow>("look at the dead letters", "dead_letter_id", ask).await?;
+    let rows = tx.decoded::<DetailsRow>("read the dead letters", "dead_letter_id", ask).await?;
     let (rows, odd) = Decoded::split(rows);
     let mut details: BTreeMap<Uuid, Details> = rows
         .into_iter()
@@ -234,7 +234,7 @@ pub async fn surroundings(
 ) -> Result<Surroundings> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let mut known = Surroundings::default();
-    let doing = "look at the streams";
+    let doing = "read the streams";
     let asked: BTreeSet<Uuid> = ids.iter().copied().collect();
     let of = |table: &str| -> Vec<&DeadLetter> {
         let letters = found.candidates.iter().map(|candidate| candidate.letter.as_ref());
@@ -306,10 +306,10 @@ pub async fn habits(tx: &mut ReadTx<'_>, types: &BTreeSet<String>) -> Result<BTr
         return Ok(BTreeMap::new());
     }
     let ask = statement(HABITS).bind(types.iter().cloned().collect::<Vec<_>>()).bind(SAMPLE);
-    let mut rows: Vec<HabitsRow> = tx.rows("learn what rows of the type carry", ask).await?;
+    let mut rows: Vec<HabitsRow> = tx.rows("read existing rows of this type", ask).await?;
     if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
         let ask = statement(PROJECTED).bind(types.iter().cloned().collect::<Vec<_>>());
-        rows.extend(tx.rows::<HabitsRow>("learn which types are events", ask).await?);
+        rows.extend(tx.rows::<HabitsRow>("determine which types are events", ask).await?);
     }
     Ok(rows.into_iter().map(|row| (row.message_type, Habits { is_event: row.is_event })).collect())
 }
@@ -338,7 +338,7 @@ pub async fn deaths(
     let ask = statement(FORMER_DEATHS).bind(messages).bind(tx.service()).bind(ERROR_TEXT);
     let mut former: BTreeMap<Uuid, Vec<Death>> = BTreeMap::new();
     let recorded = match tx.capabilities().operator_schema {
-        true => tx.rows::<Death>("look for former deaths", ask).await?,
+        true => tx.rows::<Death>("check for earlier dead letters", ask).await?,
         false => Vec::new(),
     };
     for death in recorded {

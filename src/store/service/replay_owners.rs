@@ -146,7 +146,7 @@ async fn evidence_here(
         statement(if registers { ASSOCIATED } else { NOTHING }).bind(&ids),
         other_schemas(tx).doing(FIND_OTHERS),
     ];
-    let doing = "learn whose the dead letters are";
+    let doing = "determine which service owns the dead letters";
     let [rows, evicted, associated, others] = tx.batch(doing, questions).await?;
     let mut evidence: BTreeMap<Uuid, Evidence> = BTreeMap::new();
     for row in read::<EvidenceRow>(doing, &rows)? {
@@ -224,10 +224,10 @@ async fn evidence_elsewhere(
             continue;
         }
         let look = statement(LOOK_INTO).bind(schema.schema.clone());
-        let before: Path = tx.row("look into another service", look).await?;
+        let before: Path = tx.row("read another service", look).await?;
         look_into(tx, schema, letters, events, evidence).await?;
         let look = statement(LOOK_BACK).bind(before.path);
-        let _: Path = tx.row("look back", look).await?;
+        let _: Path = tx.row("switch back to the service", look).await?;
     }
     Ok(())
 }
@@ -240,7 +240,7 @@ async fn look_into(
     evidence: &mut BTreeMap<Uuid, Evidence>,
 ) -> Result<()> {
     let ids: Vec<Uuid> = letters.iter().map(|letter| letter.dead_letter_id).collect();
-    let doing = "look into another service";
+    let doing = "read another service";
     if schema.service && schema.traces {
         let inbox = |letter: &DeadLetter| {
             matches!(letter.source_table.as_str(), "wh_inbox" | "broker").then_some(letter.source_id)

@@ -35,7 +35,8 @@ pub async fn stuck_inbox_retention(tx: &mut ReadTx<'_>) -> Result<Duration> {
     let Some(Setting { value }) = setting else { return Ok(days(STUCK_INBOX_RETENTION_DAYS)) };
     value.trim().parse().map(days).map_err(|_| {
         Error::config(format!(
-            "it is not known when the service deletes inbox rows: its setting {INBOX_RETENTION} is '{value}', which is no number of days"
+            "cannot determine when the service deletes inbox rows: its setting {INBOX_RETENTION} is \
+             '{value}', which is not a number of days"
         ))
         .hint(format!("set {INBOX_RETENTION} in wh_settings to a whole number of days"))
     })

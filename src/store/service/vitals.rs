@@ -23,5 +23,5 @@ pub async fn counters(tx: &mut ReadTx<'_>) -> Result<Vec<Counter>> {
     let service = tx.capabilities().service.clone();
     let home = tx.capabilities().dead_letter_home().to_owned();
     let count = statement(COUNTERS).bind(service).bind(home);
-    tx.rows("look at the server's counters", count).await
+    tx.rows("read the server's counters", count).await
 }

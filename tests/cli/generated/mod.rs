@@ -87,7 +87,7 @@ fn every_command_has_its_page() {
         assert_eq!(program.run().expect_status(0).stdout, pages[&file(path)], "{path:?}");
     }
     let unknown = Whizbang::without_database().args(["man", "dlq", "explode"]).run().expect_status(2);
-    assert!(unknown.stderr.contains("there is no command 'dlq explode'"), "{}", unknown.stderr);
+    assert!(unknown.stderr.contains("unknown command 'dlq explode'"), "{}", unknown.stderr);
 }
 
 /// Where shells have nothing to offer they complete the names of files.

@@ -28,13 +28,13 @@ pub(super) fn is_final(cause: &SqlxError) -> bool {
 /// The server did not answer in time.
 pub(super) fn silent(target: &ConnectTarget, limit: Duration) -> Error {
     let limit = humantime::format_duration(limit);
-    unavailable(target, &format!("no answer within {limit}"))
-        .hint("check the host, and whether a firewall drops the connection")
-        .hint("give a slow server more time with --connect-timeout")
+    unavailable(target, &format!("no response within {limit}"))
+        .hint("check the host, and whether a firewall is dropping the connection")
+        .hint("if the server is slow, raise --connect-timeout")
 }
 
 pub(super) fn unknown_host(target: &ConnectTarget, cause: std::io::Error) -> Error {
-    unavailable(target, "the host's name is not known")
+    unavailable(target, "the host name could not be resolved")
         .because(cause)
         .hint(format!("check the host, which came from {}", target.server.host.origin))
 }
@@ -43,10 +43,10 @@ pub(super) fn unknown_host(target: &ConnectTarget, cause: std::io::Error) -> Err
 pub(super) fn unwanted(target: &ConnectTarget, standing: &str, wanted: &Sourced<WantedServer>) -> Error {
     unavailable(
         target,
-        &format!("the server {standing}, and target_session_attrs={} asks for another", wanted.value),
+        &format!("the server {standing}, which doesn't match target_session_attrs={}", wanted.value),
     )
     .hint(format!(
-        "name the other servers as well, or change target_session_attrs, which came from {}",
+        "list the other servers too, or change target_session_attrs, which came from {}",
         wanted.origin
     ))
 }
@@ -87,9 +87,9 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
         // The cause names a character of the password.
         SqlxError::Configuration(error) if error.to_string().contains("saslprep") => {
             return Error::config(format!(
-                "cannot connect to {target}: the password has a character that the login does not allow"
+                "cannot connect to {target}: the password contains a character that is not allowed for login"
             ))
-            .hint("check that the password was copied as it is, or set another with ALTER ROLE");
+            .hint("check that the password was copied correctly, or change it with ALTER ROLE");
         }
         // The certificate or key files are invalid.
         SqlxError::Configuration(_) => {
@@ -100,11 +100,10 @@ pub(super) fn explain(target: &ConnectTarget, cause: SqlxError) -> Error {
             .hint("check that the files are in PEM format and that the key has no passphrase");
         }
         SqlxError::Protocol(_) => explanation(
-            "the answer is not that of a PostgreSQL server, or of one that asks for a login \
-                                        that is not supported",
+            "the server is not PostgreSQL, or it requires an unsupported authentication method",
         )
         .hint(
-            "check the port; logins work by password (SCRAM, MD5, clear text), certificate, peer and trust",
+            "check the port; supported methods are password (SCRAM, MD5, cleartext), certificate, peer and trust",
         ),
         _ => explanation("the connection failed"),
     };
@@ -144,7 +143,7 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
         // One code for a missing role, a wrong peer and pg_hba.conf; only the words (of an English server)
         // differ.
         _ if message.contains("pg_hba.conf") => explanation(
-            "the server's pg_hba.conf does not admit this login",
+            "the server's pg_hba.conf does not allow this login",
         )
         .hint(match (target.effective_sslmode(), &target.server.host.value) {
             (SslMode::Disable, Host::Tcp(_)) => {
@@ -153,29 +152,30 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
             _ => "ask for an entry for this user, database and address",
         }),
         "28000" if message.contains("client certificate") => {
-            explanation("the server demands a client certificate")
-                .hint("let sslcert and sslkey name the certificate and its private key")
+            explanation("the server requires a client certificate")
+                .hint("set sslcert and sslkey to the certificate and its private key")
         }
         "28000" if message.contains("eer authentication") => explanation(format!(
-            "user {} does not belong to the operating system user who runs this",
+            "user {} does not match the current OS user (peer authentication)",
             user.value
         ))
-        .hint("run as that user, or connect by TCP with a password"),
+        .hint("run as that user, or connect over TCP with a password"),
         "28000" => explanation(format!("the server does not let user {} log in", user.value))
             .hint(format!("check the user, which came from {}", user.origin)),
         "3D000" => explanation(format!("database {} does not exist", target.database.value))
             .hint(format!("check the database, which came from {}", target.database.origin)),
-        "53300" => explanation("the server has no connection left")
+        "53300" => explanation("the server has no free connections")
             .hint("try again, close idle sessions, or connect through the pooler"),
         "57P03" if message.contains("shutting down") => {
             explanation("the server is shutting down").hint("try again when it is back")
         }
         "57P03" => explanation("the server is starting up or recovering").hint("try again in a few seconds"),
         "57P01" | "57P02" => explanation("the server ended the session").hint("try again when it is back"),
-        "42501" => {
-            explanation(format!("user {} may not connect to database {}", user.value, target.database.value))
-                .hint("ask for GRANT CONNECT ON DATABASE")
-        }
+        "42501" => explanation(format!(
+            "user {} is not allowed to connect to database {}",
+            user.value, target.database.value
+        ))
+        .hint("ask for GRANT CONNECT ON DATABASE"),
         "55000" => {
             explanation("the database does not accept connections").hint("check that it is not a template")
         }
@@ -188,16 +188,16 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
             wrong_password(target)
         }
         "08P01" if message.contains("startup parameter") => {
-            explanation("the pooler refuses a setting of the session")
+            explanation("the pooler rejected a session setting")
                 .hint("remove `options` from the URL and PGOPTIONS, or connect to the server directly")
         }
         "08P01" if message.contains("too many connections") || message.contains("no more connections") => {
-            explanation("the pooler has no connection left")
+            explanation("the pooler has no free connections")
                 .hint("try again, or connect to the server directly")
         }
         code if code.starts_with("22") || code == "42704" => {
-            explanation("the server refuses a setting of the session")
-                .hint("check `options` of the URL and PGOPTIONS")
+            explanation("the server rejected a session setting")
+                .hint("check `options` in the URL and PGOPTIONS")
         }
         _ => explanation("the server refused the connection"),
     }
@@ -206,10 +206,10 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
 fn wrong_password(target: &ConnectTarget) -> Explanation {
     let user = &target.user.value;
     match &target.server.password {
-        Some(password) => explanation(format!("the login of user {user} failed"))
+        Some(password) => explanation(format!("authentication failed for user {user}"))
             .hint(format!("check the user and the password, which came from {}", password.origin)),
         None => target.notes.iter().filter(|note| note.contains("password file")).fold(
-            explanation(format!("user {user} needs a password, and none was found"))
+            explanation(format!("user {user} needs a password, but none was found"))
                 .hint("set PGPASSWORD, or add a line to ~/.pgpass"),
             |explained, note| explained.hint(format!("note that {note}")),
         ),
@@ -220,8 +220,7 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
     let host = &target.server.host;
     let check_host = || match (&host.origin, &target.server.port.origin) {
         (Origin::Default, Origin::Default) => {
-            "name the database with --database-url, --profile or WHIZBANG_DATABASE_URL; none was named"
-                .to_owned()
+            "no database was specified; use --database-url, --profile or WHIZBANG_DATABASE_URL".to_owned()
         }
         (host, port) if host == port => format!("check the host and port, which came from {host}"),
         (host, port) => format!("check the host and port, which came from {host} and {port}"),
@@ -231,17 +230,14 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
         (ErrorKind::NotFound, Host::Socket(folder)) => {
             explanation(format!("there is no socket in {}", folder.display())).hint(check_host())
         }
-        (ErrorKind::PermissionDenied, Host::Socket(_)) => {
-            explanation("the socket may not be opened").hint("run as a user who may, or connect by TCP")
-        }
-        (ErrorKind::ConnectionRefused, _) => {
-            explanation("nothing listens there").hint(check_host()).hint("check that the server is running")
-        }
-        (ErrorKind::TimedOut, _) => {
-            explanation("the network gave up waiting for an answer").hint(check_host())
-        }
+        (ErrorKind::PermissionDenied, Host::Socket(_)) => explanation("permission denied for the socket")
+            .hint("run as a user with access to it, or connect over TCP"),
+        (ErrorKind::ConnectionRefused, _) => explanation("nothing is listening at that address")
+            .hint(check_host())
+            .hint("check that the server is running"),
+        (ErrorKind::TimedOut, _) => explanation("the connection timed out").hint(check_host()),
         (ErrorKind::HostUnreachable | ErrorKind::NetworkUnreachable | ErrorKind::NetworkDown, _) => {
-            explanation("the host cannot be reached").hint("check the network, a VPN, and the host's name")
+            explanation("the host cannot be reached").hint("check your network, VPN and the host name")
         }
         (
             ErrorKind::ConnectionReset
@@ -249,8 +245,8 @@ fn from_system(target: &ConnectTarget, error: &std::io::Error) -> Explanation {
             | ErrorKind::UnexpectedEof
             | ErrorKind::BrokenPipe,
             _,
-        ) => explanation("the connection was closed during the login")
-            .hint("check that a PostgreSQL server listens there, and its log"),
+        ) => explanation("the connection was closed during login")
+            .hint("check that PostgreSQL is listening at that address, and check its log"),
         _ => explanation("the connection failed").hint(check_host()),
     }
 }
@@ -262,48 +258,54 @@ fn better_certificate(target: &ConnectTarget, explained: Explanation) -> Explana
         Host::Socket(_) => "localhost".to_owned(),
     };
     let kind = if name.parse::<IpAddr>().is_ok() { "IP" } else { "DNS" };
-    explained.hint(format!(
-        "make a better certificate in the server's data directory: `openssl req -x509 -key server.key -days 3650 -subj {} \
-         -addext {} -addext basicConstraints=critical,CA:FALSE -out server.crt`, and `psql -c 'SELECT pg_reload_conf()'`",
-        quote(&format!("/CN={name}")),
-        quote(&format!("subjectAltName={kind}:{name}")),
-    ))
-    .hint("where an authority of your own signs it, add `-CA root.crt -CAkey root.key`; else server.crt is its own sslrootcert")
+    explained
+        .hint(format!(
+            "create a new certificate in the server's data directory: `openssl req -x509 -key server.key \
+         -days 3650 -subj {} -addext {} -addext basicConstraints=critical,CA:FALSE -out server.crt`, and \
+         `psql -c 'SELECT pg_reload_conf()'`",
+            quote(&format!("/CN={name}")),
+            quote(&format!("subjectAltName={kind}:{name}")),
+        ))
+        .hint(
+            "to sign it with your own CA, add `-CA root.crt -CAkey root.key`; otherwise use server.crt as \
+     sslrootcert",
+        )
 }
 
 fn from_tls(target: &ConnectTarget, message: &str) -> Explanation {
     let mode = target.effective_sslmode();
     if message.contains("does not support TLS") {
-        return explanation(format!("the server has no TLS, which sslmode {mode} demands"))
-            .hint("turn TLS on in the server; a weaker sslmode sends everything in the clear");
+        return explanation(format!("the server doesn't support TLS, which is required by sslmode {mode}"))
+            .hint("enable TLS on the server; a weaker sslmode would send everything unencrypted");
     }
     if message.contains("UnsupportedCertVersion") {
         let Server { host, port, .. } = &target.server;
         let tunnel = format!("ssh -N -L 6543:localhost:{} {}", port.value, quote(&host.value.to_string()));
-        let explained =
-            explanation("the server's certificate is of version 1, which cannot be used for TLS here");
+        let explained = explanation("the server has an X.509 version 1 certificate, which is not supported");
         return better_certificate(target, explained).hint(format!(
-            "until then connect through SSH, which encrypts as well: run `{tunnel}` beside this, and name localhost, \
-             port 6543 and sslmode=disable"
+            "until then, use an encrypted SSH tunnel: run `{tunnel}` in another terminal and connect to \
+             localhost, port 6543, with sslmode=disable"
         ));
     }
     if message.contains("CaUsedAsEndEntity") {
         let explained =
-            explanation("the server's certificate is that of an authority, which no server may show");
+            explanation("the server presented a CA certificate, which is not valid as a server certificate");
         return better_certificate(target, explained);
     }
     if message.contains("UnknownIssuer") {
         return explanation("the server's certificate is not signed by a trusted authority")
-            .hint("let sslrootcert name the certificate of the authority that signed it");
+            .hint("set sslrootcert to the certificate of the CA that signed it");
     }
     if message.contains("not valid for name") || message.contains("NotValidForName") {
-        let explained = explanation(format!("the server's certificate is not for the name {}", target.server.host.value)).hint(
-            "name the host as the certificate does, and give its address as hostaddr where the name leads elsewhere",
-        );
+        let explained = explanation(format!(
+            "the server's certificate is not valid for {}",
+            target.server.host.value
+        ))
+        .hint("use the host name from the certificate; if it resolves to another address, also set hostaddr");
         return better_certificate(target, explained);
     }
     if message.contains("xpired") || message.contains("NotValidYet") {
-        return explanation("the server's certificate is not valid at this time")
+        return explanation("the server's certificate has expired or is not yet valid")
             .hint("renew it, or check this machine's clock");
     }
     explanation("the TLS handshake failed").hint("check the certificates on both sides and the server's log")

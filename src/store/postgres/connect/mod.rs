@@ -195,7 +195,7 @@ impl ServerRole {
     fn name(self) -> &'static str {
         match (self.standby, self.read_only) {
             (true, _) => "is a standby",
-            (false, true) => "is a primary that accepts no changes",
+            (false, true) => "is a read-only primary",
             (false, false) => "is a primary",
         }
     }
@@ -208,7 +208,9 @@ async fn server_role(opened: &mut Opened, limit: Duration) -> Result<ServerRole>
     let read = |row: sqlx::postgres::PgRow| {
         Ok(ServerRole { standby: row.try_get("standby")?, read_only: row.try_get("read_only")? })
     };
-    answer.and_then(read).map_err(|error| super::failure::failure("ask whether this is the primary", error))
+    answer
+        .and_then(read)
+        .map_err(|error| super::failure::failure("check whether the server is the primary", error))
 }
 
 #[cfg(test)]

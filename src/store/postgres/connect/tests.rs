@@ -57,20 +57,20 @@ fn error_response(sqlstate: &str, message: &str) -> Vec<u8> {
 async fn each_refusal_of_a_server_has_a_message_and_a_hint_of_its_own() {
     let mut messages = std::collections::HashSet::new();
     for (sqlstate, message, expected) in [
-        ("28P01", "password authentication failed for user \"ann\"", "the login of user ann failed"),
+        ("28P01", "password authentication failed for user \"ann\"", "authentication failed for user ann"),
         ("28000", "role \"ann\" does not exist", "the server does not let user ann log in"),
-        ("28000", "no pg_hba.conf entry for host \"::1\", user \"ann\"", "pg_hba.conf does not admit"),
-        ("28000", "connection requires a valid client certificate", "demands a client certificate"),
-        ("28000", "Peer authentication failed for user \"ann\"", "the operating system user who runs this"),
+        ("28000", "no pg_hba.conf entry for host \"::1\", user \"ann\"", "pg_hba.conf does not allow"),
+        ("28000", "connection requires a valid client certificate", "requires a client certificate"),
+        ("28000", "Peer authentication failed for user \"ann\"", "the current OS user"),
         ("3D000", "database \"x\" does not exist", "database x does not exist"),
-        ("53300", "sorry, too many clients already", "the server has no connection left"),
+        ("53300", "sorry, too many clients already", "the server has no free connections"),
         ("57P03", "the database system is starting up", "starting up or recovering"),
         ("57P03", "the database system is shutting down", "is shutting down"),
         ("57P01", "terminating connection due to administrator command", "ended the session"),
-        ("42501", "permission denied for database \"x\"", "may not connect to database x"),
+        ("42501", "permission denied for database \"x\"", "is not allowed to connect to database x"),
         ("08P01", "no such database: x", "the pooler does not know the database"),
-        ("08P01", "unsupported startup parameter: options", "the pooler refuses a setting"),
-        ("42704", "unrecognized configuration parameter \"x\"", "the server refuses a setting"),
+        ("08P01", "unsupported startup parameter: options", "the pooler rejected a session setting"),
+        ("42704", "unrecognized configuration parameter \"x\"", "the server rejected a session setting"),
     ] {
         let port = answering(error_response(sqlstate, message)).await;
         let url = format!("postgres://ann:s3cret@127.0.0.1:{port}/x?sslmode=disable");
@@ -87,7 +87,7 @@ async fn a_missing_password_is_distinguished_from_a_wrong_one() {
     let port = answering(error_response("28P01", "password authentication failed")).await;
     let url = format!("postgres://127.0.0.1:{port}/x?sslmode=disable");
     let error = failure_of(&url, Duration::from_secs(5)).await;
-    assert!(error.to_string().contains("needs a password, and none was found"), "{error}");
+    assert!(error.to_string().contains("needs a password, but none was found"), "{error}");
     assert!(error.hints()[0].contains("~/.pgpass"));
 }
 
@@ -99,13 +99,13 @@ async fn unreachable_and_non_postgres_servers_are_explained() {
     let plain = answering(b"N".to_vec()).await;
     let silent = answering(Vec::new()).await;
     for (url, expected) in [
-        (format!("postgres://127.0.0.1:{free}/x"), "nothing listens there"),
+        (format!("postgres://127.0.0.1:{free}/x"), "nothing is listening at that address"),
         ("postgres:///x?host=/nonexistent".to_owned(), "there is no socket in /nonexistent"),
-        ("postgres://no-such-host.invalid/x".to_owned(), "name is not known"),
-        (format!("postgres://127.0.0.1:{web}/x"), "not that of a PostgreSQL server"),
+        ("postgres://no-such-host.invalid/x".to_owned(), "name could not be resolved"),
+        (format!("postgres://127.0.0.1:{web}/x"), "the server is not PostgreSQL"),
         (
             format!("postgres://127.0.0.1:{plain}/x?sslmode=require"),
-            "has no TLS, which sslmode require demands",
+            "doesn't support TLS, which is required by sslmode require",
         ),
     ] {
         let error = failure_of(&url, second).await;
@@ -115,7 +115,7 @@ async fn unreachable_and_non_postgres_servers_are_explained() {
     let begun = std::time::Instant::now();
     let url = format!("postgres://127.0.0.1:{silent}/x?sslmode=disable");
     let error = failure_of(&url, Duration::from_millis(200)).await;
-    assert!(error.to_string().contains("no answer within 200ms"), "{error}");
+    assert!(error.to_string().contains("no response within 200ms"), "{error}");
     assert!(begun.elapsed() < second);
 }
 

@@ -90,13 +90,13 @@ pub async fn choose_canary(tx: &mut AuditedTx<'_>, count: u32) -> Result<usize> 
     chosen.sort_unstable();
     let found = chosen.len();
     let move_them = statement(TO_FRONT).bind(tx.operation_id()).bind(chosen);
-    tx.execute("put the canary in front", move_them).await?;
+    tx.execute("move the canary to the front", move_them).await?;
     Ok(found)
 }
 
 /// The progress of the canary below ordinal `below`, which is 0 or the first ordinal of the previous canary.
 pub async fn canary(tx: &mut ReadTx<'_>, operation: Uuid, below: i32) -> Result<Canary> {
-    tx.row("look at the canary", statement(CANARY).bind(operation).bind(below)).await
+    tx.row("read the canary", statement(CANARY).bind(operation).bind(below)).await
 }
 
 impl Store {
@@ -115,12 +115,12 @@ struct Waiting {
 /// The largest number of due rows in any one work table, capped at `limit`.
 pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
     let count = statement(WAITING).bind(limit);
-    let counted: Waiting = tx.row("count what waits", count).await?;
+    let counted: Waiting = tx.row("count the waiting items", count).await?;
     Ok(counted.waiting)
 }
 
 /// Records how many members the plan judged, and how many of those were ready.
 pub async fn keep_judgement(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
     let keep = statement(JUDGED).bind(tx.operation_id()).bind(judged).bind(ready);
-    tx.execute("keep the judgement", keep).await.map(drop)
+    tx.execute("save the canary result", keep).await.map(drop)
 }

@@ -54,7 +54,7 @@ pub struct Size {
 
 pub async fn size(tx: &mut AuditedTx<'_>) -> Result<Size> {
     let count = statement(COUNT).bind(tx.operation_id());
-    tx.row("count the members", count).await
+    tx.row("count the selected items", count).await
 }
 
 /// A breakdown of an operation's members.
@@ -135,7 +135,7 @@ pub async fn seen(tx: &mut AuditedTx<'_>, members: &Members) -> Result<MemberSum
     let look = look.bind(tx.operation_id()).bind(ERROR_TEXT);
     let mut seen = MemberSummary::default();
     let mut before: VecDeque<(Option<i64>, Option<ErrorSignature>)> = VecDeque::with_capacity(RECENT_ERRORS);
-    tx.each("look at the members", look, |MemberRow { kind, at, hash, error_text }: MemberRow| {
+    tx.each("read the selected items", look, |MemberRow { kind, at, hash, error_text }: MemberRow| {
         seen.kinds.entry(kind).or_default().add(Span { count: 1, oldest_at: at, newest_at: at });
         let found = match error_text {
             Some(text) => {
@@ -194,7 +194,7 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
 }
 
 async fn counted(tx: &mut ReadTx<'_>, look: Statement) -> Result<Kinds> {
-    let groups: Vec<MemberGroup> = tx.rows("count what passes the filter", look).await?;
+    let groups: Vec<MemberGroup> = tx.rows("count the rows that match the filter", look).await?;
     Ok(groups.into_iter().map(|MemberGroup { kind, span }| (kind, span)).collect())
 }
 
@@ -202,7 +202,7 @@ async fn counted(tx: &mut ReadTx<'_>, look: Statement) -> Result<Kinds> {
 /// from.
 pub async fn page(tx: &mut AuditedTx<'_>, from: i32, limit: i64) -> Result<(Claim, i32)> {
     let page = statement(PAGE).bind(tx.operation_id()).bind(from).bind(limit);
-    let members: Vec<Member> = tx.rows("look at the members", page).await?;
+    let members: Vec<Member> = tx.rows("read the selected items", page).await?;
     let of_one = of_one_table(&members, |member| member.work_table.as_deref());
     let next = of_one.last().map_or(from, |last| last.ordinal.saturating_add(1));
     Ok((Claim::of(of_one), next))

@@ -284,7 +284,7 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
             let mut first = if order.is_some() { i32::MIN } else { 0 };
             for portion in ids.chunks(PORTION) {
                 let note = statement(note).bind(operation).bind(portion.to_vec()).bind(first);
-                tx.execute("note the ids", note).await?;
+                tx.execute("record the ids", note).await?;
                 first = first.saturating_add(i32::try_from(portion.len()).unwrap_or(i32::MAX));
             }
             let Some(order) = order else { return Ok(ids.len() as u64) };
@@ -316,7 +316,7 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
             filters::work_rows(WORK_ROW_KEYS, filter, &admitted, tx.now()).bind(operation).bind(last_first)
         }
     };
-    tx.execute("choose the members", choose).await
+    tx.execute("select the items", choose).await
 }
 
 /// Binds `filter` and the operation to a statement that selects dead letters.
@@ -329,7 +329,7 @@ async fn passing(tx: &mut AuditedTx<'_>, choose: Query, filter: &DeadLetterFilte
 /// Removes all members so that this transaction can process them. Each claim covers one work table.
 pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
     let take = statement(TAKE_ALL).bind(tx.operation_id());
-    let mut members: Vec<Member> = tx.rows("take the members", take).await?;
+    let mut members: Vec<Member> = tx.rows("add the items to the operation", take).await?;
     members.sort_unstable_by_key(|member| member.ordinal);
     let of_one = members.chunk_by(|one, next| one.work_table == next.work_table);
     Ok(of_one.map(Claim::of).collect())
@@ -338,7 +338,7 @@ pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
 /// Finishes planning the transaction's operation.
 pub(in crate::store) async fn keep(tx: &mut AuditedTx<'_>) -> Result<Plan> {
     let keep = statement(PLAN).bind(tx.operation_id()).bind(Json(tx.parameters().clone()));
-    tx.row("keep the plan", keep).await
+    tx.row("save the plan", keep).await
 }
 
 impl Store {
@@ -403,13 +403,13 @@ impl Store {
         self.unreserve(request, by).await?;
         self.transact(request, Mode::Apply, async |tx| {
             let stop = statement(STOP).bind(tx.operation_id());
-            tx.execute("wait for the chunks that are on their way", stop).await?;
+            tx.execute("wait for chunks in progress", stop).await?;
             lock_operation(tx).await?;
             let cancel = statement(CANCEL).bind(tx.operation_id());
-            tx.execute("leave the rest undone", cancel).await?;
+            tx.execute("cancel the remaining items", cancel).await?;
             append_audit(tx, by).await?;
             let operation = tx.operation_id();
-            standing::totals(tx, operation).await?.ok_or_else(|| Error::bug("the operation is gone"))
+            standing::totals(tx, operation).await?.ok_or_else(|| Error::bug("the operation no longer exists"))
         })
         .await
         .map_err(Error::from)
@@ -452,12 +452,12 @@ pub(in crate::store) async fn settle(
 pub(super) async fn lock_operation(tx: &mut AuditedTx<'_>) -> Result<()> {
     let operation = tx.operation_id();
     let lock = statement(LOCK_OPERATION).bind(operation);
-    let locked: Vec<Uuid> = tx.ids("look at the operation", lock).await?;
+    let locked: Vec<Uuid> = tx.ids("read the operation", lock).await?;
     if locked.is_empty() { Err(has_ended(operation)) } else { Ok(()) }
 }
 
 fn has_ended(operation: Uuid) -> Error {
-    Error::new(ExitStatus::Conflict, "the operation has ended: it was cancelled, or all of it is done")
+    Error::new(ExitStatus::Conflict, "the operation has already completed or been cancelled")
         .hint(format!("run {}", command!("operation show {operation}")))
 }
 

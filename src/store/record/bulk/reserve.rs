@@ -36,7 +36,7 @@ pub async fn reserved(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid
         return Ok(BTreeSet::new());
     }
     let find = statement(DISPOSITIONS_RESERVED).bind(ids.to_vec()).bind(format!("%: {RESERVED} %"));
-    tx.ids("look at what is reserved", find).await
+    tx.ids("read the reservations", find).await
 }
 
 impl Store {

@@ -25,7 +25,7 @@ queries! {
 
 pub async fn totals(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Option<Tally>> {
     let totals = statement(TOTALS).bind(operation);
-    let totals: Option<Totals> = tx.optional("look at the operation", totals).await?;
+    let totals: Option<Totals> = tx.optional("read the operation", totals).await?;
     Ok(totals.map(|totals| totals.tally()))
 }
 
@@ -43,7 +43,7 @@ pub struct ResultGroup {
 /// Counts an operation's items by result.
 pub async fn results(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<ResultGroup>> {
     let results = statement(RESULTS).bind(operation);
-    tx.rows("look at the items", results).await
+    tx.rows("read the items", results).await
 }
 
 #[derive(Clone, Debug, FromRow)]
@@ -116,5 +116,5 @@ impl Operation {
 pub async fn operation(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<Operation>> {
     tx.capabilities().require_approvals()?;
     let find = statement(OPERATION).bind(id);
-    tx.optional("look at the operation", find).await
+    tx.optional("read the operation", find).await
 }

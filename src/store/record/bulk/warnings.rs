@@ -49,12 +49,12 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
         let disposition = Disposition::from_i32(kind.disposition);
         let due_at = (!kind.due).then_some(Instant::Infinity);
         let what = match Next::of(status, disposition, kind.recovered, &kind.source_table, due_at, recovery) {
-            Next::Service(None) => "due for the service's own recovery now",
-            Next::Service(_) => "due for the service's own recovery later",
-            Next::HeldUntilDeploy => "due for the service's own recovery at the next deploy",
+            Next::Service(None) => "due for automatic recovery now",
+            Next::Service(_) => "due for automatic recovery later",
+            Next::HeldUntilDeploy => "due for automatic recovery at the next deploy",
             Next::Held => "held by an operator",
-            Next::Interrupted => "in a recovery that began and did not end",
-            Next::InQueue => "back in their queues, from which their messages run",
+            Next::Interrupted => "in a recovery that started but did not finish",
+            Next::InQueue => "already requeued, so their messages will run",
             // Each of these already gets an objection of its own.
             Next::GivenUp | Next::Done => continue,
             next => next.shown(),
@@ -64,10 +64,10 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
     let mut warnings: Warnings = found.into_iter().map(|(what, count)| (what.to_owned(), count)).collect();
     if tx.capabilities().column("wh_message_deduplication", "observation_count") {
         let seen = statement(SEEN_OFTEN).bind(operation).bind(OFTEN);
-        let Count { count } = tx.row("look at how often they arrived", seen).await?;
+        let Count { count } = tx.row("read the delivery counts", seen).await?;
         if count > 0 {
             warnings.push((
-                format!("arrived {OFTEN} times or more: the service may take them for poison (--reset-observations)"),
+                format!("arrived {OFTEN} or more times, so the service may treat them as poison (--reset-observations)"),
                 count,
             ));
         }
@@ -75,11 +75,14 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     if let (Some(newest), false) = (promotion::generation(tx).await?, live.is_empty()) {
         let old = statement(OLD_INSTANCES).bind(live).bind(newest.clone());
-        let old: Vec<Uuid> = tx.ids("look at the generations of the instances", old).await?;
+        let old: Vec<Uuid> = tx.ids("read the generations of the instances", old).await?;
         if !old.is_empty() {
             let count = i64::try_from(old.len()).unwrap_or(i64::MAX);
             warnings.push((
-                format!("live instances that put dead letters under an older generation than {newest}: a fix is not everywhere yet"),
+                format!(
+                    "live instances that record dead letters under a generation older than {newest}, so a \
+                 fix is not fully deployed"
+                ),
                 count,
             ));
         }

@@ -112,17 +112,17 @@ impl Status {
         let first = |state| self.migrations.iter().find(|migration| migration.state == state);
         if let Some(unknown) = first(State::Unknown) {
             return Err(Error::schema(format!(
-                "migration {} of schema whizbang_operator was made by a newer version of this program",
+                "migration {} of schema whizbang_operator was applied by a newer version of whizbang",
                 unknown.version
             ))
-            .hint("upgrade this program"));
+            .hint("upgrade whizbang"));
         }
         if let Some(changed) = first(State::Changed) {
             return Err(Error::schema(format!(
-                "migration {} of schema whizbang_operator is not the one that this program has",
+                "migration {} of schema whizbang_operator differs from the one in this version of whizbang",
                 changed.version
             ))
-            .hint("use the program version that applied it, or ask who edited the migration"));
+            .hint("use the whizbang version that applied it, or find out who edited the migration"));
         }
         Ok(())
     }
@@ -139,7 +139,7 @@ pub async fn status(tx: &mut ReadTx<'_>) -> Result<Status> {
     let found: ExistingSchemas = tx.row("look for the schemas", statement(FOUND)).await?;
     let mut applied: BTreeMap<i64, Applied> = BTreeMap::new();
     if found.bookkeeping_exists {
-        let rows: Vec<Applied> = tx.rows("read what is applied", statement(APPLIED)).await?;
+        let rows: Vec<Applied> = tx.rows("read the applied migrations", statement(APPLIED)).await?;
         applied = rows.into_iter().map(|row| (row.version, row)).collect();
     }
     let mut migrations: Vec<Migration> = operator()
@@ -254,7 +254,7 @@ fn migration_failure(error: MigrateError) -> Error {
             failure(&format!("apply migration {version}"), error)
         }
         MigrateError::Execute(error) => failure("apply the migrations", error),
-        other => Error::schema("the migrations of schema whizbang_operator cannot go on")
+        other => Error::schema("the migrations of schema whizbang_operator cannot continue")
             .hint(format!("run {}", command!("migrate status")))
             .because(other),
     }
@@ -395,7 +395,7 @@ fn hint_at_dba(error: Error) -> Error {
     match error.status() {
         ExitStatus::Forbidden => {
             let plan = command!("migrate plan");
-            error.hint(format!("give a DBA the output of {plan}, which needs no privilege"))
+            error.hint(format!("give a DBA the output of {plan}, which needs no privileges"))
         }
         _ => error,
     }

@@ -40,7 +40,7 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
         )),
         Some((Task::Refuse { why, .. }, _)) => {
             return Err(Error::conflict(why.clone())
-                .hint("leave out --stand-alone: schema whizbang_operator is all that a live service needs"));
+                .hint("remove --stand-alone; a live service only needs the whizbang_operator schema"));
         }
     };
     if pending.is_empty() && service.is_none() {

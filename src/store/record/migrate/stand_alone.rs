@@ -75,7 +75,7 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
     let marked: Option<SchemaMark> = match has_bookkeeping {
         true => {
             let ask = statement(MARK);
-            tx.optional("see who made the schema", ask).await?
+            tx.optional("check who created the schema", ask).await?
         }
         false => None,
     };
@@ -83,12 +83,13 @@ async fn task(tx: &mut ReadTx<'_>, status: &Status) -> Result<Task> {
     let refuse = |code, why: &str| Task::Refuse { code, why: why.to_owned() };
     Ok(match Shape::marked(&mark) {
         None => {
-            refuse("newer-schema", "a newer version of this program made this schema: upgrade the program")
+            refuse("newer-schema", "this schema was created by a newer version of whizbang; upgrade whizbang")
         }
         Some(Shape::NEWEST) => Task::Nothing,
         Some(_) if !instances::live(tx).await?.is_empty() => refuse(
             "instances-alive",
-            "instances of a service work in this schema: stop them first, for the functions that they call change",
+            "service instances are running in this schema; stop them first, because the functions they \
+             call will change",
         ),
         Some(shape) => Task::TakeOver(shape),
     })
@@ -99,7 +100,7 @@ fn refuse_foreign_tables(tables: &[String]) -> Task {
     Task::Refuse {
         code: "whizbang-tables-exist",
         why: format!(
-            "this database has Whizbang tables that this program did not make in this schema ({first} and {} more)",
+            "this database has Whizbang tables that whizbang did not create in this schema ({first} and {} more)",
             tables.len().saturating_sub(1)
         ),
     }
@@ -115,7 +116,7 @@ impl StandAlone {
         match self.task {
             Task::TakeOver(_) => {
                 vec![format!(
-                    "other roles need privileges on what is new: {}",
+                    "other roles need privileges on the new objects: {}",
                     command!("migrate grants --role NAME")
                 )]
             }
@@ -133,10 +134,10 @@ impl StandAlone {
             (Task::TakeOver(from), false) => (
                 ItemResult::Pending,
                 None,
-                format!("would be brought {} and keep its data", upgrade_phrase(*from)),
+                format!("would be upgraded {}, keeping its data", upgrade_phrase(*from)),
             ),
             (Task::TakeOver(from), true) => {
-                (ItemResult::Done, None, format!("brought {}, with its data", upgrade_phrase(*from)))
+                (ItemResult::Done, None, format!("upgraded {}, keeping its data", upgrade_phrase(*from)))
             }
         };
         Some(Outcome {
@@ -152,5 +153,5 @@ impl StandAlone {
 }
 
 fn upgrade_phrase(from: Shape) -> String {
-    format!("from the shape of {} to that of {}", from.month(), Shape::NEWEST.month())
+    format!("from the {} layout to the {} layout", from.month(), Shape::NEWEST.month())
 }

@@ -108,7 +108,7 @@ fn add_all(trace: &mut MessageTrace, seen: &[Vec<PgRow>]) -> Result<()> {
 /// Sorts the results and notes what could not be searched.
 fn finish(tx: &ReadTx<'_>, trace: &mut MessageTrace) {
     if !tx.capabilities().operations_readable && tx.capabilities().operator_schema {
-        let note = "our own operations are not shown: this role may not read them";
+        let note = "whizbang operations are not shown because this role is not allowed to read them";
         trace.not_searched.push(note.to_owned());
     }
     trace.receptors.sort_by_key(|run| (run.started_at.is_none(), run.started_at));
@@ -133,7 +133,9 @@ pub(super) async fn of_messages(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, i
 fn add(trace: &mut MessageTrace, row: TraceRow) {
     if row.source == "unsearched" {
         let table = row.name.unwrap_or_default();
-        trace.not_searched.push(format!("{table} was not searched: it is large and has no index by message"));
+        trace
+            .not_searched
+            .push(format!("{table} was not searched because it is large and has no index on the message id"));
         return;
     }
     match (row.source.as_str(), row.id, row.started_at) {

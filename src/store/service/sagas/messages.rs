@@ -62,7 +62,7 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result
         Messages::Stream => {
             let Ok(stream) = parse_uuid(&saga.saga_id) else {
                 found.whole = false;
-                found.left_out.push("its messages, for its id is not that of a stream".to_owned());
+                found.left_out.push("its messages, because its id is not a stream id".to_owned());
                 return Ok(found);
             };
             (vec![stream], None, None)
@@ -75,7 +75,7 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result
                 found.whole = false;
                 found.left_out.push(format!("messages beyond the first {MOST}"));
             }
-            found.left_out.push("events of streams that have no such message any more".to_owned());
+            found.left_out.push("events of streams that no longer have a matching message".to_owned());
             let (ids, mut streams): (Vec<Uuid>, Vec<Uuid>) = matches.messages.into_iter().unzip();
             streams.sort_unstable();
             streams.dedup();
@@ -97,10 +97,10 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result
             None => of(EVENTS),
             Some(path) => of(EVENTS_WITH).bind(path).bind(saga.saga_id.clone()),
         };
-        found.events = tx.rows("look at the events of the saga", events).await?;
+        found.events = tx.rows("read the events of the saga", events).await?;
         if found.events.len() as i64 > MOST {
             found.events.truncate(MOST as usize);
-            found.left_out.push(format!("events but the newest {MOST}"));
+            found.left_out.push(format!("all but the newest {MOST} events"));
         }
     }
     Ok(found)

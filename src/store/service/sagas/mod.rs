@@ -111,7 +111,7 @@ async fn apart<T>(
     tx: &mut ReadTx<'_>,
     query: impl AsyncFnOnce(&mut ReadTx<'_>) -> Result<T>,
 ) -> Result<Result<T>> {
-    let doing = "look at the sagas";
+    let doing = "read the sagas";
     // The savepoint is always rolled back, so the query can neither change anything nor abort our transaction.
     tx.control(doing, "SAVEPOINT within; SET LOCAL transaction_read_only = on").await?;
     let found = query(tx).await;
@@ -132,7 +132,7 @@ pub async fn steps(tx: &mut ReadTx<'_>, definition: &Definition, saga_id: &str) 
     let query = ConfiguredQuery { sql, arguments, limit: MOST_STEPS, timeout: definition.timeout };
     let rows = configured::rows(tx, &format!("read the steps of {}", definition.name), query).await?;
     let nameless = || {
-        Error::config(format!("the steps of saga.{} have a row without step", definition.name))
+        Error::config(format!("the steps of saga.{} include a row without a step", definition.name))
             .hint("let the query name the column of the step, as in `SELECT name AS step, ..`")
     };
     rows.into_iter().map(|row| Step::read(row).ok_or_else(nameless)).collect::<Result<_>>().map(Some)
@@ -151,16 +151,16 @@ pub async fn ask(
     timeout: Duration,
 ) -> Result<(Answer, Option<Value>)> {
     let query = ConfiguredQuery { sql, arguments: &[saga_id], limit: 2, timeout: Some(timeout) };
-    let mut rows = configured::rows(tx, &format!("ask the probe {probe}"), query).await?;
+    let mut rows = configured::rows(tx, &format!("run the probe {probe}"), query).await?;
     let unknown = |why: String| Ok((Answer::Unknown(why), None));
     let row = match rows.len() {
-        0 => return unknown("it gave no row".to_owned()),
+        0 => return unknown("it returned no rows".to_owned()),
         1 => rows.swap_remove(0),
-        _ => return unknown("it gave more than one row".to_owned()),
+        _ => return unknown("it returned more than one row".to_owned()),
     };
     let flag = |name: &str| row.get(name).and_then(Option::as_deref).map(parse_flag).transpose();
     if !row.contains_key("durable") {
-        return unknown("its row has no column durable".to_owned());
+        return unknown("its row has no durable column".to_owned());
     }
     match (flag("durable"), flag("unique")) {
         (Ok(durable), Ok(unique)) => Ok((Answer::of(durable, unique), Some(json!(row)))),

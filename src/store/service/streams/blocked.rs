@@ -141,9 +141,9 @@ struct LargeTables {
 }
 
 async fn large_tables(tx: &mut ReadTx<'_>) -> Result<LargeTables> {
-    const DOING: &str = "look at the schema";
+    const DOING: &str = "read the schema";
     let [large] = tx.batch(DOING, [ask_large_tables()]).await?;
-    read(DOING, &large)?.pop().ok_or_else(|| Error::bug("a statement that has one row had none"))
+    read(DOING, &large)?.pop().ok_or_else(|| Error::bug("a query that should return one row returned none"))
 }
 
 /// Asks which tables are too large for [`blocked`] to scan by default.
@@ -263,13 +263,13 @@ impl Search<'_> {
             if let [Some(lines)] = tx.batch_within(SEARCHING, limit, [self.ask(true)]).await? {
                 return Ok((read(SEARCHING, &lines)?, None));
             }
-            Some("no index finds them, and the time limit of the search ran out")
+            Some("no index covers them and the scan timed out")
         } else {
-            self.hides_some().is_none().then_some("no index finds them")
+            self.hides_some().is_none().then_some("no index covers them")
         };
         let gap = why.map(|why| {
             let longer = command!("stream blocked --scan-limit 30s");
-            format!("{} were not looked for: {why}; {longer} looks for so long", self.hidden())
+            format!("{} were not searched because {why}; run {longer} to scan for longer", self.hidden())
         });
         let [lines] = tx.batch(SEARCHING, [self.ask(false)]).await?;
         Ok((read(SEARCHING, &lines)?, gap))
@@ -278,16 +278,12 @@ impl Search<'_> {
     /// Describes the rows that no index finds.
     fn hidden(&self) -> &'static str {
         match self.table {
-            WorkTable::Outbox => {
-                "outbox rows that are held without an end of the lease, or late to be grouped with others,"
-            }
+            WorkTable::Outbox => "outbox rows that have a lease with no expiry or are overdue for grouping",
             WorkTable::Inbox if self.around.split_inbox => {
-                "inbox rows that are parked, held without an end of the lease, or without a wh_inbox_state row"
+                "inbox rows that are parked, leased with no expiry or missing a wh_inbox_state row"
             }
-            WorkTable::Inbox => "inbox rows held without an end of the lease",
-            WorkTable::Perspective => {
-                "projections that wait for an event, a cursor or the owner of their stream"
-            }
+            WorkTable::Inbox => "inbox rows leased with no expiry",
+            WorkTable::Perspective => "projections waiting for an event, a cursor or their stream's owner",
         }
     }
 

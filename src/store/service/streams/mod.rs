@@ -164,7 +164,7 @@ fn add_requested_row(lanes: &mut [LaneFacts], row: RowFacts) {
     }
 }
 
-const LOOKING: &str = "look at the stream";
+const LOOKING: &str = "read the stream";
 
 /// The first batch of queries: the stream's summary, and each table's lanes as far as indexes find them.
 fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
@@ -188,7 +188,9 @@ fn ask(tx: &ReadTx<'_>, stream: Uuid) -> [Statement; 4] {
 
 impl FirstBatch {
     fn read([known, outbox, inbox, perspective]: [Vec<PgRow>; 4]) -> Result<Self> {
-        let known = read(LOOKING, &known)?.pop().ok_or_else(|| Error::bug("nothing was said of a stream"))?;
+        let known = read(LOOKING, &known)?
+            .pop()
+            .ok_or_else(|| Error::bug("the query returned no row for a stream"))?;
         let mut lanes = Vec::new();
         for rows in [perspective, outbox, inbox] {
             lanes.append(&mut read(LOOKING, &rows)?);
@@ -243,7 +245,7 @@ pub fn ask_circumstances(tx: &ReadTx<'_>) -> [Statement; 7] {
     ]
 }
 
-const HOLDERS: &str = "see who owns streams";
+const HOLDERS: &str = "read the stream owners";
 
 /// Asks which instances own streams. In a split inbox, this affects rows without a stream (facts §4).
 fn holders(tx: &ReadTx<'_>) -> Statement {
@@ -251,7 +253,7 @@ fn holders(tx: &ReadTx<'_>) -> Statement {
     statement(if matters { STREAM_HOLDERS } else { NOTHING })
 }
 
-const STARVING: &str = "look for what keeps the inbox from being claimed";
+const STARVING: &str = "check why the inbox is not being claimed";
 
 /// Asks for inbox rows that keep others from being claimed. This only happens in a split inbox (facts §4).
 fn starving_rows(tx: &ReadTx<'_>) -> Statement {
@@ -306,7 +308,11 @@ async fn examine_stream(
     if !split || look.known.large_inbox && search.asked {
         scans.push((WorkTable::Inbox, by_stream(INBOX_LANE, stream).bind(true)));
     } else if look.known.large_inbox {
-        examined.gaps.push("inbox rows without a wh_inbox_state row were not searched, for no index finds them; `--scan-limit` searches".to_owned());
+        examined.gaps.push(
+            "inbox rows without a wh_inbox_state row were not searched because no index covers them; use \
+         `--scan-limit` to scan for them"
+                .to_owned(),
+        );
     }
     merge(&mut examined.lanes, &look.lanes);
     fetch_rows(tx, &look.lanes, examined).await?;
@@ -319,7 +325,8 @@ async fn examine_stream(
         let Some([_, found]) = within_limit(scanned)? else {
             for table in [table].into_iter().chain(scans.map(|(table, _)| table)) {
                 examined.gaps.push(format!(
-                    "the {table} rows of the stream were not all searched: no index finds them, and the time limit of the search ran out"
+                    "the {table} rows of the stream were only partly searched because no index covers \
+                     them and the scan timed out"
                 ));
                 if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
                     let lane = Lane { table, perspective: None };

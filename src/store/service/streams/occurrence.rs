@@ -41,7 +41,7 @@ pub(super) async fn of_heads(tx: &mut ReadTx<'_>, lanes: &mut [LaneFacts]) -> Re
     }
     let Some(facts) = occurrence(lanes) else { return Ok(()) };
     let find = statement(OCCURRENCE).bind(facts.row.at_most_once.clone()).bind(facts.row.message_id);
-    let found: OccurrenceRow = tx.row("look at the schedule", find).await?;
+    let found: OccurrenceRow = tx.row("read the schedule", find).await?;
     facts.occurrence = Some(Occurrence {
         schedule_key: found.schedule_key,
         next_fire_at: found.next_fire_at,

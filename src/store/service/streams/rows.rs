@@ -48,7 +48,7 @@ pub async fn surrounded(
     if ids.is_empty() {
         return Ok(Vec::new());
     }
-    const DOING: &str = "look at the rows";
+    const DOING: &str = "read the rows";
     let [rows, several, changed, held, owners] = tx.batch(DOING, ask_surrounded(tx, ids, table)).await?;
     let mut rows: Vec<(RowKey, Decoded<RowFacts>)> = read_keyed(DOING, "message_id", &rows)?;
     // Looking up parks is the most expensive query, and we have changed few rows, so it is usually skipped.

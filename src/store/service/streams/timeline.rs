@@ -134,7 +134,7 @@ pub async fn timeline(
     let inbox = TIMELINE_INBOX;
     let only_indexed = tx.capabilities().outbox_stream_index() && parts::bound(tx, Part::Outbox).is_some();
     if only_indexed {
-        parts::leave_out(tx, "outbox messages that are published, or wait to be grouped,");
+        parts::leave_out(tx, "outbox messages that are published or waiting to be grouped");
     }
     let mut statements =
         vec![bind(TIMELINE_OUTBOX).bind(only_indexed), bind(inbox), bind(TIMELINE_PERSPECTIVE)];
@@ -143,7 +143,7 @@ pub async fn timeline(
     }
     let mut placed: Vec<PositionRow> = Vec::new();
     for statement in statements {
-        placed.extend(tx.rows::<PositionRow>("look at the stream", statement).await?);
+        placed.extend(tx.rows::<PositionRow>("read the stream", statement).await?);
     }
     placed.sort_by_cached_key(PositionRow::key);
     placed.truncate(usize::try_from(limit).unwrap_or(usize::MAX));
@@ -161,7 +161,7 @@ async fn complete(tx: &mut ReadTx<'_>, placed: Vec<PositionRow>) -> Result<Vec<E
     let mut letters: BTreeMap<Uuid, Decoded<DeadLetter>> = BTreeMap::new();
     if !dead.is_empty() {
         let find = dead_letters::by_id(dead, Ids::DeadLetters);
-        let found = tx.keyed::<LetterKey, _>("look at the dead letters", "dead_letter_id", find).await?;
+        let found = tx.keyed::<LetterKey, _>("read the dead letters", "dead_letter_id", find).await?;
         letters.extend(found.into_iter().map(|(key, letter)| (key.dead_letter_id, letter)));
     }
     Ok(placed

@@ -24,14 +24,15 @@ struct ReleasedCount {
 /// retry item by item would not help, because each call releases them all.
 pub async fn release(tx: &mut AuditedTx<'_>, fingerprint: &str, stagger: i32, expected: usize) -> Result<()> {
     let release = statement(RELEASE).bind(fingerprint.to_owned()).bind(stagger);
-    let ReleasedCount { released } = tx.row("have the service release the dead letters", release).await?;
+    let ReleasedCount { released } = tx.row("release the dead letters through the service", release).await?;
     if usize::try_from(released).is_ok_and(|released| released == expected) {
         return Ok(());
     }
     Err(Error::new(
         ExitStatus::Conflict,
         format!(
-            "the service releases all {released} that it holds for this error or none, and only {expected} of them can go; hold or give up those that have to stay"
+            "the service can only release all {released} dead letters held for this error together, but \
+             only {expected} can be released; hold or give up the others"
         ),
     ))
 }

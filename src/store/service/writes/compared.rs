@@ -89,7 +89,7 @@ async fn compare(
         return Ok(BTreeMap::new());
     }
     let compare = sql.bind(operation).bind(ordinals.to_vec()).bind(given);
-    let rows: Vec<RowDifference> = tx.rows("compare the rows with the record", compare).await?;
+    let rows: Vec<RowDifference> = tx.rows("compare the rows with the saved rows", compare).await?;
     Ok(rows.into_iter().map(|row| (row.ordinal, row)).collect())
 }
 
@@ -163,7 +163,7 @@ async fn check(
         let known = |column: &String| tables.iter().any(|table| is_known(table, column));
         let columns: Vec<String> = row.columns.into_iter().filter(known).collect();
         if !columns.is_empty() {
-            return Err(deviation(&format!("other {} in {}", columns.join(", "), tables[0])));
+            return Err(deviation(&format!("unexpected {} in {}", columns.join(", "), tables[0])));
         }
     }
     Ok(())
@@ -180,7 +180,7 @@ pub(super) async fn expect_no_deviations<const N: usize>(
     tx: &mut AuditedTx<'_>,
     looks: [Statement; N],
 ) -> Result<()> {
-    let doing = "look at what came out";
+    let doing = "verify the result";
     for rows in tx.batch(doing, looks).await? {
         if let Some(found) = read::<Deviation>(doing, &rows)?.iter().min_by_key(|found| found.id) {
             return Err(deviation(&format!("dead letter {}: {}", found.id, found.wrong)));
@@ -191,6 +191,6 @@ pub(super) async fn expect_no_deviations<const N: usize>(
 
 /// The error for a change whose result differs from its plan.
 pub(in crate::store) fn deviation(what: &str) -> Error {
-    let message = format!("the database made something else of it than was planned: {what}");
+    let message = format!("the result in the database differs from the plan: {what}");
     Error::new(ExitStatus::Failed, message).hint(format!("run {}", command!("doctor")))
 }

@@ -107,17 +107,17 @@ pub async fn decide(
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned())
         .bind(follows_message);
-    let changed = change(tx, "record the decision at the dead letters", decided).await?;
+    let changed = change(tx, "record the decision on the dead letters", decided).await?;
     if changed.len() != called.len() {
         let (function, status) = (decision.function(), decision.status());
         let message = format!(
-            "{function} left {} of {} dead letters in another status than {status}; {}",
+            "{function} left {} of {} dead letters in a status other than {status}; {}",
             called.len() - changed.len(),
             called.len(),
             tx.lost()
         );
         return Err(Error::new(ExitStatus::Failed, message).hint(format!(
-            "run {}: the service's functions are not what this command expects",
+            "the service's functions are not what this command expects; run {}",
             command!("doctor")
         )));
     }
@@ -150,7 +150,7 @@ pub(in crate::store) fn left_by_sweep(tx: &ReadTx<'_>) -> Vec<i32> {
 /// The dead letters among `ids` that the service's sweep for `generation` would take.
 pub async fn sweepable(tx: &mut ReadTx<'_>, ids: &[Uuid], generation: &str) -> Result<BTreeSet<Uuid>> {
     let look = statement(SWEEPABLE).bind(ids.to_vec()).bind(generation.to_owned()).bind(left_by_sweep(tx));
-    tx.ids("look at what a sweep would take", look).await
+    tx.ids("preview the sweep", look).await
 }
 
 /// Imitates the service's sweep for `generation` on these dead letters, and returns the new states of those it changed.
@@ -183,7 +183,7 @@ async fn change(
 /// Reads the columns of dead letters that operators and recovery change.
 pub(super) async fn left(tx: &mut ReadTx<'_>, ids: &BTreeSet<Uuid>) -> Result<BTreeMap<Uuid, LetterState>> {
     let look = statement(STATE).bind(ids.iter().copied().collect::<Vec<_>>());
-    let states: Vec<State> = tx.rows("look at the dead letters", look).await?;
+    let states: Vec<State> = tx.rows("read the dead letters", look).await?;
     let left =
         |row: State| (row.id, LetterState { next_recovery_at: row.next_recovery_at, state: row.state.0 });
     Ok(states.into_iter().map(left).collect())

@@ -45,21 +45,21 @@ pub async fn import(
         .bind(hold)
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
-    let doing = "put the dead letters into the table";
+    let doing = "insert the dead letters";
     let inserted = imported.insert(tx, doing, "wh_dead_letters", &Columns::Known).await?;
     linked::restore(tx, others).await?;
     unmarked.write(tx).await?;
     let inserted = dispositions::left(tx, &inserted).await?;
     let inserted: BTreeMap<Uuid, Value> = inserted.into_iter().map(|(id, left)| (id, left.state)).collect();
     let look = statement(IMPORT_LOOK).bind(lines.to_vec());
-    let there: Vec<Arrival> = tx.rows("look at what came out", look).await?;
+    let there: Vec<Arrival> = tx.rows("verify the result", look).await?;
     let held = |state: &Value| state["recovery_status"] == json!(RecoveryStatus::HELD.as_i32());
     let other = there.iter().find(|one| {
         inserted.get(&one.dead_letter_id).is_some_and(|state| !one.same || hold && one.open && !held(state))
     });
     if let Some(one) = other {
         return Err(compared::deviation(&format!(
-            "dead letter {} is not as it was exported",
+            "dead letter {} differs from its export",
             one.dead_letter_id
         )));
     }

@@ -32,7 +32,7 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
         return Ok(Vec::new());
     }
     let look = statement(LINKED).bind(messages.to_vec());
-    let images: Vec<Image> = tx.rows("look at the other dead letters of the messages", look).await?;
+    let images: Vec<Image> = tx.rows("read the other dead letters of the messages", look).await?;
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
 

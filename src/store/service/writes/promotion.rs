@@ -122,7 +122,7 @@ struct Library {
 pub async fn library_version(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     let find = statement(LIBRARY_VERSIONS).bind(live);
-    let mut versions: Vec<Library> = tx.rows("ask which Whizbang the instances run", find).await?;
+    let mut versions: Vec<Library> = tx.rows("check which Whizbang version the instances run", find).await?;
     Ok(if versions.len() == 1 { versions.remove(0).version } else { None })
 }
 
@@ -182,7 +182,7 @@ async fn attempt(
         if moved.len() == rows.ids.len() && moved.iter().all(as_expected) {
             return Ok(());
         }
-        let message = "the service's function did not move it, though the row was there";
+        let message = "the service's function did not move it, although the row exists";
         Err(Error::new(ExitStatus::Failed, message))
     });
     Ok(moved.await?.map_err(|error| error.with_causes()))
@@ -215,7 +215,7 @@ pub async fn mend_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Res
     statement(MENDED_TEXTS)
         .bind(operation)
         .bind(ids.clone())
-        .update(tx, "keep the errors of the rows", "wh_dead_letters", &ERROR)
+        .update(tx, "save the errors of the rows", "wh_dead_letters", &ERROR)
         .await
         .map(drop)
 }

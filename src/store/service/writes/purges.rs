@@ -58,7 +58,7 @@ pub struct Purged {
 /// Returns the deleted ids. Their before-images must already be recorded.
 pub async fn purge(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let look = statement(PURGEABLE).bind(ids.to_vec());
-    let finished: Vec<Uuid> = tx.ids("look which dead letters are finished", look).await?;
+    let finished: Vec<Uuid> = tx.ids("check which dead letters are finished", look).await?;
     rows::remove(tx, "delete the dead letters", "wh_dead_letters", finished).await
 }
 
@@ -74,7 +74,7 @@ pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BT
     tx.capabilities().require_operator_schema()?;
     let service = tx.capabilities().service.clone();
     let look = statement(PURGED).bind(purge).bind(ids.to_vec()).bind(service);
-    let found: Vec<Purged> = tx.rows("look at what was purged", look).await?;
+    let found: Vec<Purged> = tx.rows("read the purged dead letters", look).await?;
     Ok(found.into_iter().map(|row| (row.dead_letter_id, row)).collect())
 }
 

@@ -77,11 +77,11 @@ struct StreamPartition {
 /// Infers the service's partition count from its current streams. Fails with schema (7) if they do not reveal it.
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     let look = statement(PARTITIONS);
-    let samples: Vec<StreamPartition> = tx.rows("look at the partitions of the streams", look).await?;
+    let samples: Vec<StreamPartition> = tx.rows("read the partitions of the streams", look).await?;
     let samples: Vec<(i32, i32)> =
         samples.into_iter().map(|sample| (sample.hash, sample.partition_number)).collect();
     partitions::count(&samples).ok_or_else(|| {
-        Error::schema("the streams do not show into how many partitions the service shares them out")
+        Error::schema("cannot determine the service's partition count from its streams")
             .hint(format!("let the service recover the dead letters: {}", command!("dlq retry-by-service")))
     })
 }
@@ -110,15 +110,16 @@ pub async fn recover(
     } else {
         statement(RECOVER).bind(letters.clone()).bind(partitions)
     };
-    let doing = "have the service recover the dead letters";
-    let [_, recovered] = tx.batch(doing, [pending.doing("make the dead letters pending"), recover]).await?;
+    let doing = "recover the dead letters through the service";
+    let [_, recovered] =
+        tx.batch(doing, [pending.doing("mark the dead letters as pending"), recover]).await?;
     let recovered: Vec<Recovered> = read(doing, &recovered)?;
     let declined: Vec<Uuid> =
         recovered.iter().filter(|one| one.recovered != Some(true)).map(|one| one.id).collect();
     if let Some(first) = declined.first() {
         let message =
-            format!("the service declined to recover {} dead letters, {first} first", declined.len());
-        return Err(Error::new(ExitStatus::Failed, message).hint("see what it wrote to wh_log"));
+            format!("the service declined to recover {} dead letters, starting with {first}", declined.len());
+        return Err(Error::new(ExitStatus::Failed, message).hint("check wh_log for details"));
     }
     if table == WorkTable::Outbox {
         place(tx, replays).await?;
@@ -141,7 +142,7 @@ pub async fn recover(
 /// whether it is an event. Their recovery attempts are reset, because with none left they would be held immediately.
 pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
     let pending = statement(MAKE_PENDING).bind(letters.to_vec()).bind(true);
-    tx.execute("make the dead letters pending", pending).await?;
+    tx.execute("mark the dead letters as pending", pending).await?;
     let asked = json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
     let given = rows::named(letters.iter().map(|&letter| (letter, asked.clone())))
         .update(tx, "hand the dead letters to the service", "wh_dead_letters", &DECIDED)
@@ -151,7 +152,7 @@ pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
     if left.values().filter(due).count() == letters.len() {
         Ok(())
     } else {
-        Err(compared::deviation("a dead letter is not due that the service was to recover"))
+        Err(compared::deviation("a dead letter handed to the service for recovery is not due"))
     }
 }
 
@@ -164,7 +165,7 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
         (one.message_id, given)
     };
     rows::named(replays.iter().map(given))
-        .update(tx, "give the messages their places", "wh_outbox", &["created_at", "emission_position"])
+        .update(tx, "set the order of the messages", "wh_outbox", &["created_at", "emission_position"])
         .await?;
     Ok(())
 }
@@ -172,6 +173,6 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
 /// Images of dead letters after recovery, which an undo uses to detect later changes.
 pub async fn left(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, serde_json::Value>> {
     let look = statement(SUPERSEDED).bind(ids.to_vec());
-    let images: Vec<super::replay::Image> = tx.rows("look at the dead letters", look).await?;
+    let images: Vec<super::replay::Image> = tx.rows("read the dead letters", look).await?;
     Ok(images.into_iter().map(|row| (row.id, row.image.0)).collect())
 }

@@ -117,11 +117,11 @@ pub async fn put_back(
     let query = if rows::is_split(tx.capabilities(), table.wh_name()) { PUT_BACK_SPLIT } else { PUT_BACK };
     let inserted = about(statement(query), replays)
         .bind(restore_priority)
-        .insert(tx, "put the messages back", table.wh_name(), &Columns::Known)
+        .insert(tx, "requeue the messages", table.wh_name(), &Columns::Known)
         .await?;
     let went_in: Vec<&Replayed> = replays.iter().filter(|one| inserted.contains(&one.message_id)).collect();
     if went_in.len() != inserted.len() {
-        return Err(Error::bug("a message went in that was not asked for"));
+        return Err(Error::bug("an unexpected message was requeued"));
     }
     compared::expect_no_deviations(tx, [deviations(table, went_in)]).await?;
     Ok(inserted)
@@ -165,7 +165,9 @@ pub async fn settle(tx: &mut AuditedTx<'_>, dead_letters: &[Uuid]) -> Result<()>
             && !left.state["recovered_at"].is_null()
     };
     if left.values().filter(recovered).count() != dead_letters.len() {
-        return Err(compared::deviation("a message went in whose dead letter is not recovered"));
+        return Err(compared::deviation(
+            "a message was requeued, but its dead letter is not marked as recovered",
+        ));
     }
     Ok(())
 }
@@ -189,7 +191,7 @@ pub async fn supersede(
         return Ok(BTreeMap::new());
     }
     let look = statement(SUPERSEDED).bind(given_up.to_vec());
-    let images: Vec<Image> = tx.rows("look at the older dead letters", look).await?;
+    let images: Vec<Image> = tx.rows("read the older dead letters", look).await?;
     let give_up = statement(GIVE_UP).bind(given_up.to_vec());
     tx.execute("give up the older dead letters", give_up).await?;
     let operation = tx.operation_id();
@@ -197,7 +199,7 @@ pub async fn supersede(
         .bind(given_up.to_vec())
         .bind(replayed.to_vec())
         .bind(operation)
-        .update(tx, "note why they are given up", "wh_dead_letters", &DECIDED)
+        .update(tx, "record why they were given up", "wh_dead_letters", &DECIDED)
         .await?;
     if noted.len() != given_up.len() {
         return Err(Error::bug("an older dead letter could not be given up"));
@@ -229,13 +231,13 @@ pub async fn observe(
         return Ok(BTreeMap::new());
     }
     let ask = statement(RECOVERY_OBSERVES);
-    let recovery_observes: RecoveryObserves = tx.row("look at the service's functions", ask).await?;
+    let recovery_observes: RecoveryObserves = tx.row("read the service's functions", ask).await?;
     if !reset && !recovery_observes.here {
         return Ok(BTreeMap::new());
     }
     lock_observations(tx, messages).await?;
     let observe = statement(OBSERVED).bind(messages.to_vec()).bind(reset);
-    let observed: Vec<Observed> = tx.rows("look how often the messages were seen", observe).await?;
+    let observed: Vec<Observed> = tx.rows("read the observation counts", observe).await?;
     rows::named(observed.iter().map(|row| (row.id, json!({"observation_count": row.after}))))
         .update(tx, "count the observation", "wh_message_deduplication", &["observation_count"])
         .await?;
@@ -244,7 +246,7 @@ pub async fn observe(
 
 /// Keeps the service from counting these messages until this transaction ends.
 pub(super) async fn lock_observations(tx: &mut AuditedTx<'_>, messages: &[Uuid]) -> Result<()> {
-    let doing = "lock the counts of the messages";
+    let doing = "lock the observation counts";
     rows::lock(tx, doing, "wh_message_deduplication", messages, true).await.map(drop)
 }
 

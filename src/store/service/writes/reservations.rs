@@ -66,7 +66,7 @@ pub(in crate::store) async fn reserve(
         .bind(locked.into_iter().collect::<Vec<_>>())
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
-    let reserved: Vec<Reserved> = tx.rows("keep what the dead letters are", keep).await?;
+    let reserved: Vec<Reserved> = tx.rows("save the state of the dead letters", keep).await?;
     let hold = |one: &Reserved| {
         let held = json!({
             "recovery_status": RecoveryStatus::HELD.as_i32(),
@@ -99,7 +99,7 @@ pub(in crate::store) async fn give_back(
     limit: i64,
 ) -> Result<(usize, usize)> {
     let forget = statement(UNRESERVE).bind(tx.operation_id()).bind(ordinals.map(<[i32]>::to_vec)).bind(limit);
-    let kept: Vec<SavedState> = tx.rows("look at what was reserved", forget).await?;
+    let kept: Vec<SavedState> = tx.rows("read the reservations", forget).await?;
     if kept.is_empty() {
         return Ok((0, 0));
     }
@@ -109,7 +109,7 @@ pub(in crate::store) async fn give_back(
     let given_back = statement(GIVEN_BACK)
         .bind(ids.clone())
         .bind(images.clone())
-        .update(tx, "give back what was reserved", "wh_dead_letters", &DECIDED)
+        .update(tx, "release the reservations", "wh_dead_letters", &DECIDED)
         .await?;
     Ok((ids.len(), given_back.len()))
 }

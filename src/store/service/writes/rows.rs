@@ -93,7 +93,7 @@ impl Statement {
         table: &str,
         columns: &[&str],
     ) -> Result<BTreeSet<Uuid>> {
-        debug_assert!(self.ends_in(UPDATE), "the query is no update");
+        debug_assert!(self.ends_in(UPDATE), "the query is not an update");
         let present = tx.capabilities().columns(table).filter(|column| columns.contains(column));
         let update = self.on(table).columns("", present);
         tx.ids(doing, update).await
@@ -124,7 +124,7 @@ impl Statement {
     ) -> Result<BTreeSet<Uuid>> {
         let schema = tx.capabilities();
         let ending = if is_split(schema, table) { INSERT_SPLIT } else { INSERT };
-        debug_assert!(self.ends_in(ending), "the query is no insert into {table}");
+        debug_assert!(self.ends_in(ending), "the query is not an insert into {table}");
         let insert = self
             .on(table)
             .columns("state_", writes.of(schema, "wh_inbox_state"))

@@ -58,7 +58,7 @@ pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -
 pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, update: Statement) -> Result<()> {
     for half in ["wh_inbox", "wh_inbox_state"] {
         if half == "wh_inbox" || tx.capabilities().split_inbox() {
-            update.clone().update(tx, "give the rows a new time", half, &["received_at"]).await?;
+            update.clone().update(tx, "reschedule the rows", half, &["received_at"]).await?;
         }
     }
     Ok(())
@@ -84,7 +84,7 @@ pub async fn give_state(
         .bind(scheduled_for.to_vec())
         .insert(
             tx,
-            "give the rows their state",
+            "set the state of the rows",
             "wh_inbox_state",
             &Columns::Recorded(columns.map(str::to_owned).into()),
         )

@@ -56,8 +56,9 @@ impl AuditedTx<'_> {
         match run(self).await? {
             None => self.trust.give(),
             Some(wrong) => {
-                let message =
-                    format!("the schema has objects that this version doesn't know, and in a trial {wrong}");
+                let message = format!(
+                    "the schema has objects that this version doesn't know, and in a trial run {wrong}"
+                );
                 return Err(Error::schema(message)
                     .hint(format!(
                         "{} lists them; a newer version of whizbang may support them",
@@ -121,7 +122,7 @@ pub(in crate::store) async fn run(tx: &mut ReadTx<'_>) -> Result<Option<String>>
         Err(error) if !matches!(error.status(), ExitStatus::Failed | ExitStatus::Schema) => Err(error),
         found => {
             let back = "ROLLBACK TO SAVEPOINT trial; RELEASE SAVEPOINT trial";
-            tx.control("return to the savepoint", back).await?;
+            tx.control("roll back to the savepoint", back).await?;
             Ok(found.unwrap_or_else(|error| Some(error.with_causes())))
         }
     }
@@ -132,7 +133,7 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let follows = tx.capabilities().recovery().follows_message;
     put_in(tx, message).await?;
     let row = statement(ROW).bind(message);
-    let RowImage { image: before } = tx.row("look at the row", row).await?;
+    let RowImage { image: before } = tx.row("read the row", row).await?;
     if !done(tx, to_dead_letters(first, message)).await? {
         return Ok(Some("a row was not moved to the dead letters".to_owned()));
     }
@@ -153,7 +154,7 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
         && let Some(changed) =
             PRESERVED_COLUMNS.into_iter().find(|&column| before.get(column) != after.get(column))
     {
-        return Ok(Some(format!("a recovered message had another {changed} than before")));
+        return Ok(Some(format!("a recovered message had a different {changed}")));
     }
     if !done(tx, to_dead_letters(second, message)).await? {
         return Ok(Some("a recovered message was not moved to the dead letters again".to_owned()));
@@ -188,7 +189,7 @@ async fn put_in(tx: &mut ReadTx<'_>, message: Uuid) -> Result<()> {
         image.as_object().into_iter().flatten().map(|(column, _)| column.as_str()).collect();
     let insert = statement(INSERT_NAMED).on("wh_outbox").columns("", columns.into_iter());
     let insert = insert.bind(vec![message]).bind(vec![image.clone()]);
-    tx.ids::<Vec<_>>("try to put in a row", insert).await.map(drop)
+    tx.ids::<Vec<_>>("insert a trial row", insert).await.map(drop)
 }
 
 fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement {
@@ -196,10 +197,10 @@ fn to_dead_letters(dead_letter: Uuid, message: Uuid) -> Statement {
 }
 
 async fn done(tx: &mut ReadTx<'_>, change: Statement) -> Result<bool> {
-    Ok(tx.row::<CallResult>("try the service's functions", change).await?.done)
+    Ok(tx.row::<CallResult>("test the service's functions", change).await?.done)
 }
 
 async fn look(tx: &mut ReadTx<'_>, dead_letter: Uuid) -> Result<TrialState> {
     let look = statement(LOOK).bind(dead_letter);
-    tx.row("look at what came out", look).await
+    tx.row("verify the result", look).await
 }

@@ -73,7 +73,7 @@ struct TouchedRows {
 }
 
 async fn touched(tx: &mut ReadTx<'_>, operation: Uuid, ordinals: &[i32]) -> Result<Vec<TouchedRows>> {
-    tx.rows("look at what the operation did", about(TOUCHED, operation, ordinals)).await
+    tx.rows("read the operation's changes", about(TOUCHED, operation, ordinals)).await
 }
 
 /// The ordinals of the items whose dead letters are in `letters`.
@@ -93,7 +93,7 @@ pub async fn restore_rows(
     items: &[(i32, Uuid)],
     reset_attempts: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let doing = "give the rows back what they had";
+    let doing = "restore the rows";
     let ordinals: Vec<i32> = items.iter().map(|(ordinal, _)| *ordinal).collect();
     let inbox = if table == WorkTable::Inbox { touched(tx, operation, &ordinals).await? } else { Vec::new() };
     let stateless: BTreeMap<i32, Uuid> =
@@ -167,15 +167,15 @@ pub async fn put_back(
         operation,
         items.iter().map(|&(ordinal, _, at)| (ordinal, given(at))),
     )
-    .insert(tx, "put the messages back", table.wh_name(), &columns)
+    .insert(tx, "requeue the messages", table.wh_name(), &columns)
     .await?;
     let mut letters = touched(tx, operation, &of_items).await?;
     letters.retain(|item| inserted.contains(&item.message_id));
     let removed = remove_letters(tx, &letters, table == WorkTable::Perspective).await?;
     if removed.len() != inserted.len() {
-        return Err(Error::bug("a message went in whose dead letter could not be removed"));
+        return Err(Error::bug("a message was requeued, but its dead letter could not be removed"));
     }
-    let others: Vec<LinkedImage> = tx.rows("look at what the change settled", others(&inserted)).await?;
+    let others: Vec<LinkedImage> = tx.rows("check what the change settled", others(&inserted)).await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
     let items = items.iter().filter(|(_, message, _)| inserted.contains(message));
     let items =
@@ -238,7 +238,7 @@ pub async fn take_out(
             operation,
             recreate.iter().map(|&ordinal| (ordinal, json!({}))),
         )
-        .insert(tx, "make the dead letters anew", "wh_dead_letters", &columns)
+        .insert(tx, "recreate the dead letters", "wh_dead_letters", &columns)
         .await?;
         recreated = ordinals_of_letters(&touched, &letters);
         linked::restore(tx, others).await?;
@@ -248,16 +248,16 @@ pub async fn take_out(
     let (withdrawn, put_in): (Vec<&TouchedRows>, Vec<&TouchedRows>) =
         touched.iter().filter(kept).partition(|item| item.handed_over);
     let keys = put_in.iter().map(|item| item.row_id).collect();
-    let taken = rows::remove(tx, "take the rows out again", table.wh_name(), keys).await?;
+    let taken = rows::remove(tx, "remove the requeued rows", table.wh_name(), keys).await?;
     let taken = put_in.iter().filter(|item| taken.contains(&item.row_id));
     let taken: BTreeSet<i32> = taken.map(|item| item.ordinal).collect();
     if !recreated.is_subset(&taken) {
-        return Err(Error::bug("a dead letter was made anew whose row could not be taken out"));
+        return Err(Error::bug("a dead letter was recreated, but its row could not be removed"));
     }
     let items: Vec<i32> = taken.iter().copied().collect();
     let columns: &[&str] = if edited { &DECIDED } else { &REPLAYED };
     if restore_letters(tx, operation, &items, columns).await? != taken {
-        return Err(Error::bug("a row was taken out whose dead letter could not be restored"));
+        return Err(Error::bug("a row was removed, but its dead letter could not be restored"));
     }
     let withdrawn: Vec<i32> = withdrawn.iter().map(|item| item.ordinal).collect();
     let withdrawn = restore_letters(tx, operation, &withdrawn, &DECIDED).await?;
@@ -278,7 +278,7 @@ pub async fn take_out(
         statement(UNOBSERVED)
             .bind(operation)
             .bind(items.clone())
-            .update(tx, "take back the observations", "wh_message_deduplication", &["observation_count"])
+            .update(tx, "undo the observations", "wh_message_deduplication", &["observation_count"])
             .await?;
     }
     Ok(taken)
