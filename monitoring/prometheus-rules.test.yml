@@ -36,14 +36,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, database: shop, service: orders}
             exp_annotations:
-              summary: 'Streams of orders on shop that are stuck and need you: 3'
+              summary: 'Stuck streams in orders on shop: 3'
               description: whizbang stream blocked --stalled --schema orders
       - eval_time: 50m
         alertname: WhizbangDeadLettersUndecided
         exp_alerts:
           - exp_labels: {severity: warning, database: shop, service: orders, check: dead-letters, measure: dead-letters}
             exp_annotations:
-              summary: 'Dead letters of orders on shop that wait for a decision: 36'
+              summary: 'Dead letters that need a decision in orders on shop: 36'
               description: whizbang dlq groups --status undecided --schema orders
       - eval_time: 50m
         alertname: WhizbangManyDeadLettersUndecided
@@ -52,7 +52,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, database: shop, service: orders}
             exp_annotations:
-              summary: 'Messages of orders on shop that wait, more than half an hour ago: 3000'
+              summary: 'The backlog of orders on shop grew by 3000 messages in 30 minutes'
               description: whizbang overview --schema orders
       - eval_time: 30m
         alertname: WhizbangOldestMessageWaits
@@ -61,7 +61,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, database: shop, service: orders}
             exp_annotations:
-              summary: 'The oldest message of orders on shop that could run waits for 50m 0s'
+              summary: 'The oldest runnable message in orders on shop has been waiting for 50m 0s'
               description: whizbang overview --schema orders
       - eval_time: 25m
         alertname: WhizbangCompensationFailed
@@ -70,7 +70,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, database: shop, service: orders, check: compensation-failed, measure: compensation-failed}
             exp_annotations:
-              summary: 'Sagas of orders on shop whose compensation failed: 2'
+              summary: 'Failed saga compensations in orders on shop: 2'
               description: whizbang saga list --standing compensation-failed --schema orders
       - eval_time: 40m
         alertname: WhizbangNoInstance
@@ -79,14 +79,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, database: shop, service: orders, state: live}
             exp_annotations:
-              summary: 'Instances of orders on shop that are alive: 0'
+              summary: 'No instance of orders on shop is running'
               description: whizbang overview --schema orders
       - eval_time: 50m
         alertname: WhizbangCheckCritical
         exp_alerts:
           - exp_labels: {severity: critical, database: shop, service: orders, check: audit-chain}
             exp_annotations:
-              summary: The check audit-chain of orders on shop is critical
+              summary: The audit-chain check is critical for orders on shop
               description: whizbang check audit-chain --schema orders
       - eval_time: 50m
         alertname: WhizbangMetricsOld
@@ -104,21 +104,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, database: shop, service: orders}
             exp_annotations:
-              summary: The metrics of orders on shop are 20m 0s old
+              summary: The metrics for orders on shop are 20m 0s old
               description: whizbang metrics --schema orders
       - eval_time: 60m
         alertname: WhizbangMetricsOld
         exp_alerts:
           - exp_labels: {severity: warning, database: shop, service: orders}
             exp_annotations:
-              summary: The metrics of orders on shop are 50m 0s old
+              summary: The metrics for orders on shop are 50m 0s old
               description: whizbang metrics --schema orders
       - eval_time: 60m
         alertname: WhizbangMetricsMissing
         exp_alerts:
           - exp_labels: {severity: warning}
             exp_annotations:
-              summary: There are no metrics of any service
+              summary: No whizbang metrics are being collected
               description: whizbang metrics
 
   - name: critical checks alert until they are acknowledged
@@ -140,18 +140,18 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, database: shop, service: orders, check: blocked-streams}
             exp_annotations:
-              summary: 'The check blocked-streams of orders on shop is critical'
+              summary: 'The blocked-streams check is critical for orders on shop'
               description: whizbang check blocked-streams --schema orders
           - exp_labels: {severity: critical, database: shop, service: orders, check: instances}
             exp_annotations:
-              summary: 'The check instances of orders on shop is critical'
+              summary: 'The instances check is critical for orders on shop'
               description: whizbang check instances --schema orders
       - eval_time: 30m
         alertname: WhizbangCheckCritical
         exp_alerts:
           - exp_labels: {severity: critical, database: shop, service: orders, check: instances}
             exp_annotations:
-              summary: 'The check instances of orders on shop is critical'
+              summary: 'The instances check is critical for orders on shop'
               description: whizbang check instances --schema orders
       - eval_time: 30m
         alertname: WhizbangStreamsStuck
@@ -187,5 +187,5 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, database: shop, service: orders}
             exp_annotations:
-              summary: 'Checks of orders on shop without a result: 2'
+              summary: 'Checks with an unknown result for orders on shop: 2'
               description: whizbang check --schema orders

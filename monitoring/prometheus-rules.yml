@@ -1,4 +1,4 @@
-# Alerts on the output of `whizbang metrics`. The limits are those of `whizbang check`; adjust them to your service.
+# Alerts on the output of `whizbang metrics`. The thresholds match `whizbang check`; adjust them to your service.
 # An alert's summary gives the size of the problem, and its description is the command to run.
 # An alert is silent while its check is acknowledged with `whizbang check --ack`.
 groups:
@@ -12,7 +12,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Streams of {{ $labels.service }} on {{ $labels.database }} that are stuck and need you: {{ printf "%.0f" $value }}'
+          summary: 'Stuck streams in {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
           description: whizbang stream blocked --stalled --schema {{ $labels.service }}
 
       - alert: WhizbangDeadLettersUndecided
@@ -23,7 +23,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Dead letters of {{ $labels.service }} on {{ $labels.database }} that wait for a decision: {{ printf "%.0f" $value }}'
+          summary: 'Dead letters that need a decision in {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
           description: whizbang dlq groups --status undecided --schema {{ $labels.service }}
 
       - alert: WhizbangManyDeadLettersUndecided
@@ -34,7 +34,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Dead letters of {{ $labels.service }} on {{ $labels.database }} that wait for a decision: {{ printf "%.0f" $value }}'
+          summary: 'Dead letters that need a decision in {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
           description: whizbang dlq groups --status undecided --schema {{ $labels.service }}
 
       # Work arrives faster than the service finishes it.
@@ -48,7 +48,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'Messages of {{ $labels.service }} on {{ $labels.database }} that wait, more than half an hour ago: {{ printf "%.0f" $value }}'
+          summary: 'The backlog of {{ $labels.service }} on {{ $labels.database }} grew by {{ printf "%.0f" $value }} messages in 30 minutes'
           description: whizbang overview --schema {{ $labels.service }}
 
       - alert: WhizbangOldestMessageWaits
@@ -59,7 +59,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'The oldest message of {{ $labels.service }} on {{ $labels.database }} that could run waits for {{ humanizeDuration $value }}'
+          summary: 'The oldest runnable message in {{ $labels.service }} on {{ $labels.database }} has been waiting for {{ humanizeDuration $value }}'
           description: whizbang overview --schema {{ $labels.service }}
 
       - alert: WhizbangCompensationFailed
@@ -69,7 +69,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Sagas of {{ $labels.service }} on {{ $labels.database }} whose compensation failed: {{ printf "%.0f" $value }}'
+          summary: 'Failed saga compensations in {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
           description: whizbang saga list --standing compensation-failed --schema {{ $labels.service }}
 
       - alert: WhizbangNoInstance
@@ -80,7 +80,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'Instances of {{ $labels.service }} on {{ $labels.database }} that are alive: {{ printf "%.0f" $value }}'
+          summary: 'No instance of {{ $labels.service }} on {{ $labels.database }} is running'
           description: whizbang overview --schema {{ $labels.service }}
 
       # Every critical result of `whizbang check` that no alert above reports as critical.
@@ -93,17 +93,17 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: 'The check {{ $labels.check }} of {{ $labels.service }} on {{ $labels.database }} is critical'
+          summary: 'The {{ $labels.check }} check is critical for {{ $labels.service }} on {{ $labels.database }}'
           description: whizbang check {{ $labels.check }} --schema {{ $labels.service }}
 
-      # A check that can't see may be hiding something critical.
+      # An unknown result may be hiding a critical problem.
       - alert: WhizbangChecksUnknown
         expr: count without (check) (whizbang_check_state == 3 unless whizbang_check_acknowledged == 1)
         for: 15m
         labels:
           severity: warning
         annotations:
-          summary: 'Checks of {{ $labels.service }} on {{ $labels.database }} without a result: {{ printf "%.0f" $value }}'
+          summary: 'Checks with an unknown result for {{ $labels.service }} on {{ $labels.database }}: {{ printf "%.0f" $value }}'
           description: whizbang check --schema {{ $labels.service }}
 
       - alert: WhizbangDown
@@ -121,7 +121,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: 'The metrics of {{ $labels.service }} on {{ $labels.database }} are {{ humanizeDuration $value }} old'
+          summary: 'The metrics for {{ $labels.service }} on {{ $labels.database }} are {{ humanizeDuration $value }} old'
           description: whizbang metrics --schema {{ $labels.service }}
 
       - alert: WhizbangMetricsMissing
@@ -130,5 +130,5 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: There are no metrics of any service
+          summary: No whizbang metrics are being collected
           description: whizbang metrics

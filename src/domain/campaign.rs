@@ -12,7 +12,7 @@ pub enum CampaignVerdict {
     Fail,
     /// Some probes succeeded and some failed.
     Mixed,
-    /// A value that docs/facts.md does not list.
+    /// A value that docs/development/facts.md does not list.
     Unknown(i32),
 }
 

@@ -74,7 +74,7 @@ pub enum Next {
     InQueue,
     GivenUp,
     Done,
-    /// A status or source table that docs/facts.md does not list.
+    /// A status or source table that docs/development/facts.md does not list.
     Unknown,
 }
 

@@ -134,7 +134,7 @@ mod tests {
 
     #[test]
     fn the_names_are_those_of_the_documented_facts() {
-        let facts = include_str!("../../docs/facts.md").to_lowercase();
+        let facts = include_str!("../../docs/development/facts.md").to_lowercase();
         for (number, name) in NAMES.entries {
             assert!(facts.contains(&format!(" {number} {}", name.replace('-', ""))), "{number} {name}");
         }

@@ -28,7 +28,8 @@ fn blesses() -> bool {
 }
 
 fn pages() -> Vec<(PathBuf, String)> {
-    let docs = std::fs::read_dir(root().join("docs")).unwrap().map(|entry| entry.unwrap().path());
+    let folders = ["docs", "docs/development"].map(|folder| std::fs::read_dir(root().join(folder)).unwrap());
+    let docs = folders.into_iter().flatten().map(|entry| entry.unwrap().path());
     let pages = docs.filter(|path| path.extension().is_some_and(|extension| extension == "md"));
     let all = ["README.md", "CONTRIBUTING.md"].map(|name| root().join(name)).into_iter().chain(pages);
     all.map(|path| (path.clone(), std::fs::read_to_string(path).unwrap())).collect()
