@@ -88,7 +88,11 @@ pub async fn until(db: &TestDatabase, condition: &str) {
 #[test]
 fn a_database_that_is_named_nowhere() {
     let mut screens = Screens::new();
-    let output = Whizbang::without_database().env("PGHOST", "/nowhere").args(["dlq", "list"]).run();
+    let output = Whizbang::without_database()
+        .env("PGHOST", "/nowhere")
+        .env("PGUSER", "oncall")
+        .args(["dlq", "list"])
+        .run();
     screens.add_text("error", trouble(output, 8));
 }
 
