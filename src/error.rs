@@ -63,7 +63,7 @@ impl ExitStatus {
         (Self::Empty, "nothing matched (only with --fail-if-empty)"),
         (Self::Declined, "declined at the prompt, or approval is required"),
         (Self::Conflict, "nothing was done: no id was found, or row state, a lock or --expect prevented it"),
-        (Self::Schema, "the schema doesn't support the command and needs a migration"),
+        (Self::Schema, "the schema doesn't support the command; a migration may be needed"),
         (Self::Unavailable, "the server is unreachable, the login failed, or the connection was lost"),
         (Self::Forbidden, "a privilege is missing, or the server is read-only"),
         (Self::Timeout, "timed out"),

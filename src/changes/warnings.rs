@@ -113,8 +113,8 @@ mod tests {
             warnings.lines().collect::<Vec<_>>(),
             [
                 format!("2 items, such as {id}: it was seen 3 times"),
-                format!("{id}: it was requeued without its scope"),
                 format!("{id}: it waits"),
+                format!("{id}: it was requeued without its scope"),
             ]
         );
         assert_eq!(warnings.value()[0]["count"], 2);

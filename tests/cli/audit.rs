@@ -493,7 +493,7 @@ async fn a_long_verification_shows_how_much_there_is_to_do() {
     sqlx::raw_sql("BEGIN; LOCK whizbang_operator.items").execute(&mut other).await.unwrap();
     let verify = Whizbang::new(&db).env("TERM", "xterm").args(["audit", "verify", "--lock-timeout", "1m"]);
     let mut terminal = verify.spawn_on_terminal();
-    terminal.expect("verifying records: 0 of ");
+    terminal.expect("verifying audit log: 0 of ");
     drop(other);
     terminal.finish().expect_status(0);
 }

@@ -238,7 +238,7 @@ async fn a_list_fits_the_terminal_and_says_what_it_left_out(db: TestDatabase) {
     assert!(widest <= 100, "{widest}: {}", shown.stdout);
     let line = shown.stdout.lines().find(|line| line.contains(&id.to_string())).unwrap();
     assert!(line.contains("OrderPlaced") && shown.stdout.contains("  > a long error"), "{}", shown.stdout);
-    let left_out = "no room";
+    let left_out = "use --wide";
     assert!(shown.stdout.contains(left_out), "{}", shown.stdout);
     // Piped output is never truncated.
     let piped = Whizbang::new(&db).args(["poison", "list"]).run().expect_status(0);

@@ -424,10 +424,10 @@ impl Promoting {
             let recoveries = left.and_then(|left| left["recovery_attempts"].as_i64()).unwrap_or_default();
             let step = next_step(reason, i32::try_from(recoveries).unwrap_or(i32::MAX));
             let when = match step {
-                PolicyStep::Recover { .. } => "due immediately",
-                PolicyStep::End { .. } => "at its next scan, within 10 minutes",
+                PolicyStep::Recover { .. } => "; it is due immediately",
+                PolicyStep::End { .. } => ", at its next scan, within 10 minutes",
             };
-            message.push_str(&format!("; {}, {when}", step.sentence(reason)));
+            message.push_str(&format!("; {}{when}", step.sentence(reason)));
         }
         let letter = named.then_some(letter);
         if let Some(letter) = letter {

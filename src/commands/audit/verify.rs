@@ -183,7 +183,7 @@ pub static KIND: Kind<Verification> = Kind {
             .shows(|row| row.verified.count.into()),
         Column::new("first", "sequence number of the first entry checked")
             .shows(|row| row.verified.first.map(|(sequence, _)| sequence).into()),
-        Column::new("last", "ID of the newest dead letter")
+        Column::new("last", "sequence number of the last entry checked")
             .shows(|row| row.verified.last.map(|(sequence, _)| sequence).into()),
         Column::new("first_recorded_at", "when the first entry was written")
             .shows(|row| row.verified.first.map(|(_, time)| time).into()),

@@ -189,7 +189,7 @@ pub static KIND: Kind<Finding> = Kind {
     doc: "The result of one check for one service",
     columns: &[
         Column::service().shows(|finding| finding.service.clone().into()),
-        Column::new("check", "invariant name").shows(|finding| finding.name.into()),
+        Column::new("check", "check name").shows(|finding| finding.name.into()),
         Column::new("state", "ok, warning, unknown or critical, whether or not it is acknowledged")
             .shows(|finding| finding.state.word().into()),
         Column::new("message", "the result, or why the check could not run")

@@ -54,7 +54,7 @@ pub static KIND: Kind<SettingRow> = Kind {
     version: 1,
     doc: "One effective setting",
     columns: &[
-        Column::new("setting", "invariant name").shows(|row| row.key.into()),
+        Column::new("setting", "setting name").shows(|row| row.key.into()),
         Column::new("value", "setting value; passwords are never shown").shows(|row| row.value.clone().into()),
         Column::new(
             "origin",

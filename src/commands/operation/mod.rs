@@ -18,7 +18,7 @@ use crate::store::record::approvals::Decision;
 
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// List planned, running and unapproved operations; add --ended for all
+    /// List operations that are planned, running or awaiting approval; add --ended for all
     List(list::List),
     /// Show an operation's progress and results
     Show(show::Show),

@@ -301,7 +301,7 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
             .shows(|row| row.work.scheduled_for.into()),
         Column::new(
             "dies_in",
-            "minimum time until the service dead-letters it and later messages run without it; null if it is parked, leased, coalescing, never attempted or never claimed",
+            "minimum time until the service dead-letters it and later messages run without it; null if it is parked, leased or coalescing, was never attempted, or will never be claimed",
         )
         .spare_last()
         .shows(|row| row.dies_in.into()),

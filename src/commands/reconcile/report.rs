@@ -93,7 +93,7 @@ fn notes(context: &mut Context<'_>, definition: &Definition, found: &Reconciliat
     for (count, what) in [
         (found.left_out, "not examined; raise `--limit` to include more"),
         (found.unknown, "not checked for delays because the id or a timestamp is missing"),
-        (found.not_yet_reported, "changed after the ledger was generated and not in it yet"),
+        (found.not_yet_reported, "not in the ledger yet (changed after it was generated)"),
         (
             found.uncompared,
             "not compared with the ledger because of a missing amount, a missing timestamp or a duplicate id",

@@ -122,7 +122,7 @@ const LEFT_OUT: &[Field<Gap>] = &[
     Column::new("part", "dead-letters, stuck-streams, backlog, errors, customers, money, changes or needs")
         .shows(|row| row.part.name().into()),
     Column::new("failed", "whether reading failed, which sets exit code 3").shows(|row| row.failed.into()),
-    Column::new("the reason given", "what is missing and how to get it").shows(|row| row.why.clone().into()),
+    Column::new("why", "what is missing and how to get it").shows(|row| row.why.clone().into()),
 ];
 
 pub static KIND: Kind<Incident> = Kind {

@@ -101,7 +101,7 @@ pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summe
         if unknown > 0 {
             reader.left_out(
                 Part::Money,
-                format!("Excluded {unknown} of {what} because their status is unknown."),
+                format!("Excluded {unknown} of {what} because it is unknown whether they have ended."),
             );
         }
         sums.extend(found);

@@ -126,7 +126,7 @@ pub async fn run(
             format!("{dead_letters} dead letters")
         };
         context.console.note(&format!(
-            "the stream has {letters} that other messages bypass; run {} to see the stream in order",
+            "the stream has {letters} that did not run, and later messages run anyway; run {} to see the stream in order",
             command!("stream show {id}")
         ));
     }

@@ -373,8 +373,7 @@ impl RemedyInputs<'_> {
         }
         if row.scheduled_for.is_some_and(|time| time > self.around.now()) || self.held_up_by_something_else()
         {
-            return self
-                .nothing("release", "no effect: its lease would be cleared, but that isn't what blocks it");
+            return self.nothing("release", "its lease would be cleared, but that isn't what blocks it");
         }
         if self.claimable_already() {
             return self

@@ -63,7 +63,7 @@ pub async fn look(
         let left_out = found.left_out.first().cloned().unwrap_or_default();
         return refused(
             "messages-unknown",
-            format!("can't hold all of its messages, because the search left out {left_out}"),
+            format!("can't hold all of its messages; the search left out {left_out}"),
         );
     }
     let (now, recovery) = (tx.now(), tx.capabilities().recovery());

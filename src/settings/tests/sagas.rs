@@ -85,7 +85,7 @@ fn saga_errors_name_their_line() {
         ),
         ("[saga]\na = 5", "line 2: saga.a is an integer, expected a table"),
         ("[saga.\"a b\"]\nquery = 'q'", "a saga name can only contain letters"),
-        ("[saga.a]\nquery = 'q'\nmessages = 'body.id'", "line 3: saga.a.messages: write `stream`"),
+        ("[saga.a]\nquery = 'q'\nmessages = 'body.id'", "line 3: saga.a.messages: expected `stream`"),
         ("[saga.a]\nquery = 'q'\nrepair = 'guess'", "line 3: saga.a.repair: expected one of compensate, "),
         ("[saga.a]\nquery = 'q'\nsucceeded = ['D']", "has the state `D` in succeeded, but not in terminal"),
         (

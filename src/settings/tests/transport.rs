@@ -159,17 +159,17 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
         (
             "postgres://db/x?sslmode=require&channel_binding=require",
             &env,
-            "write `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require` and `channel_binding=require`",
+            "use `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require` and `channel_binding=require`",
         ),
         (
             "Host=db;SSL Mode=Require;Channel Binding=Require",
             &env,
-            "write `sslmode=verify-full;sslrootcert=system` in place of",
+            "use `sslmode=verify-full;sslrootcert=system` in place of",
         ),
         (
             "postgres://db/x?channel_binding=require&sslrootcert=ca.pem",
             &env,
-            "write `sslmode=verify-full` in place of `channel_binding=require`",
+            "use `sslmode=verify-full` in place of `channel_binding=require`",
         ),
         (
             "postgres://db/x?channel_binding=require&sslmode=verify-full&sslrootcert=ca.pem",
@@ -184,7 +184,7 @@ fn the_channel_binding_hint_uses_the_syntax_of_its_source() {
         (
             "postgres://db/x?sslmode=require",
             &bound,
-            "run `unset PGCHANNELBINDING` / write `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require`",
+            "run `unset PGCHANNELBINDING` / use `sslmode=verify-full&sslrootcert=system` in place of `sslmode=require`",
         ),
     ] {
         let message = refused(&with_url(string), env);

@@ -136,7 +136,7 @@ pub struct Holding {
 
 /// The holds of a repair attempt that are still in place, newest first.
 pub async fn held_by(tx: &mut ReadTx<'_>, operation: Uuid) -> Result<Vec<Holding>> {
-    tx.rows("look up the held repairs", statement(HELD).bind(operation)).await
+    tx.rows("look up the repair's holds", statement(HELD).bind(operation)).await
 }
 
 #[derive(Clone, Copy, Debug)]

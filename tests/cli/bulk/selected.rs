@@ -102,7 +102,7 @@ async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDat
         for answer in ["n", "y"] {
             let program = Whizbang::new(&db).args(words.iter().copied()).args(["--reason", "r"]);
             let mut terminal = program.spawn_on_terminal();
-            terminal.expect("4 matched, 2 can be replayed; 2 stay as they are");
+            terminal.expect("4 matched, 2 can be replayed; 2 will be skipped");
             terminal.expect("replay 2 of 4?");
             if answer == "n" {
                 terminal.send("n\r");

@@ -113,7 +113,7 @@ async fn without_evidence_it_is_unknown_and_a_person_is_asked(db: TestDatabase) 
     let words =
         ["replay", "--destination", "elsewhere", "--reason", "the cause is mended"].map(str::to_owned);
     let mut terminal = Whizbang::new(&db).args(words).spawn_on_terminal();
-    terminal.expect("1 more only if you say yes");
+    terminal.expect("1 more if you confirm");
     terminal.expect("replay 1 of 1?");
     terminal.send("y\r");
     let output = terminal.finish();

@@ -1,11 +1,8 @@
 //! Counting a row's followers is optional, so it is limited to half a second.
 
-use std::time::{Duration, Instant};
-
 use uuid::Uuid;
 
 use super::{item, program, state, text};
-use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
 use crate::support::row::Row;
@@ -16,39 +13,23 @@ on_every_era!(a_count_that_is_too_large_is_unknown);
 // It takes long: two eras are enough.
 on_eras!([era_c C, era_e_plus EPlus] a_count_that_takes_over_half_a_second_is_unknown);
 
-/// Makes each row take 40 ms to read for a role with the printed grants. Returns the role's URL.
-async fn slow_operator(db: &TestDatabase, table: WorkTable) -> String {
-    let (role, url) = db.create_role().await;
-    let grants = Whizbang::new(db).args(["migrate", "grants", "--role", &role]).run().expect_status(0);
-    db.execute(&grants.stdout).await;
-    // The function is volatile on purpose: a look-up by id must use its index under such a policy too.
-    db.execute(&format!(
-        "CREATE OR REPLACE FUNCTION public.see_slowly(int) RETURNS boolean VOLATILE LANGUAGE plpgsql COST 10000
-         AS $$ BEGIN PERFORM pg_catalog.pg_sleep(0.04); RETURN true; END $$;
-         ALTER TABLE {name} ENABLE ROW LEVEL SECURITY;
-         CREATE POLICY slow_{role} ON {name} TO {role} USING (public.see_slowly(status))",
-        name = table.name()
-    ))
-    .await;
-    url
-}
+/// Makes `now()`, which the counts call, outlast their timeout. Other statements keep their speed.
+const SLOW_COUNTS: &str = "
+    ALTER FUNCTION pg_catalog.now() RENAME TO real_now;
+    CREATE FUNCTION pg_catalog.now() RETURNS timestamptz STABLE LANGUAGE plpgsql AS $$ BEGIN
+        IF current_setting('statement_timeout') = '500ms' THEN PERFORM pg_sleep(1); END IF;
+        RETURN real_now();
+    END $$;
+    GRANT EXECUTE ON FUNCTION pg_catalog.now() TO PUBLIC";
 
 async fn a_count_that_takes_over_half_a_second_is_unknown(db: TestDatabase) {
     let mut screens = Screens::per_era();
+    db.execute(SLOW_COUNTS).await;
     for table in [WorkTable::Outbox, WorkTable::Perspective] {
         let stream = Uuid::now_v7();
         let head = db.insert(table.row().stream(stream).at("-9m")).await;
-        for _ in 0..40 {
-            db.insert(table.row().stream(stream).at("-1m")).await;
-        }
-        let url = slow_operator(&db, table).await;
-        let change = |args: &[&str]| {
-            let begun = Instant::now();
-            let output = program(&db, args).env("WHIZBANG_DATABASE_URL", &url).run().expect_status(0);
-            // All 41 would take more than 1.6 s.
-            assert!(begun.elapsed() < Duration::from_secs(4), "{args:?}: {:?}", begun.elapsed());
-            item(&output)
-        };
+        db.insert(table.row().stream(stream).at("-1m")).await;
+        let change = |args: &[&str]| item(&program(&db, args).run().expect_status(0));
         let parked = change(&["park", &text(head)]);
         assert_eq!(parked["result"], "done", "{parked}");
         screens.add_text("warnings", &parked["warnings"]);

@@ -122,5 +122,5 @@ pub async fn waiting(tx: &mut ReadTx<'_>, limit: i64) -> Result<i64> {
 /// Records how many members the plan judged, and how many of those were ready.
 pub async fn keep_judgement(tx: &mut AuditedTx<'_>, judged: i64, ready: i64) -> Result<()> {
     let keep = statement(JUDGED).bind(tx.operation_id()).bind(judged).bind(ready);
-    tx.execute("save the canary result", keep).await.map(drop)
+    tx.execute("save the plan's item counts", keep).await.map(drop)
 }

@@ -329,7 +329,7 @@ async fn passing(tx: &mut AuditedTx<'_>, choose: Query, filter: &DeadLetterFilte
 /// Removes all members so that this transaction can process them. Each claim covers one work table.
 pub async fn take_all(tx: &mut AuditedTx<'_>) -> Result<Vec<Claim>> {
     let take = statement(TAKE_ALL).bind(tx.operation_id());
-    let mut members: Vec<Member> = tx.rows("add the items to the operation", take).await?;
+    let mut members: Vec<Member> = tx.rows("claim the operation's items", take).await?;
     members.sort_unstable_by_key(|member| member.ordinal);
     let of_one = members.chunk_by(|one, next| one.work_table == next.work_table);
     Ok(of_one.map(Claim::of).collect())

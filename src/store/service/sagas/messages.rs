@@ -100,7 +100,7 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result
         found.events = tx.rows("read the events of the saga", events).await?;
         if found.events.len() as i64 > MOST {
             found.events.truncate(MOST as usize);
-            found.left_out.push(format!("all but the newest {MOST} events"));
+            found.left_out.push(format!("events older than the newest {MOST}"));
         }
     }
     Ok(found)

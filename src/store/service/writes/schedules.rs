@@ -58,7 +58,7 @@ pub async fn renew(tx: &mut AuditedTx<'_>, ids: &[Uuid], received_at: Instant) -
 pub(super) async fn renew_from(tx: &mut AuditedTx<'_>, update: Statement) -> Result<()> {
     for half in ["wh_inbox", "wh_inbox_state"] {
         if half == "wh_inbox" || tx.capabilities().split_inbox() {
-            update.clone().update(tx, "reschedule the rows", half, &["received_at"]).await?;
+            update.clone().update(tx, "renew received_at", half, &["received_at"]).await?;
         }
     }
     Ok(())
