@@ -73,7 +73,7 @@ fn test_name() -> String {
 }
 
 /// What differs between runs and machines besides ids and times, with its replacement.
-const VARYING: [(&str, &str); 12] = [
+const VARYING: [(&str, &str); 13] = [
     (r"\btest_[0-9a-f]{32}\b", "[database]"),
     (r"\brole_[0-9a-f]{32}\b", "[role]"),
     (r"(/|%2F)[\w/%.-]*whizbang-tests-[\w/%.-]+", "[socket]"),
@@ -83,8 +83,9 @@ const VARYING: [(&str, &str); 12] = [
     (r"\bPostgreSQL \d+[\w.]*( \([^)]*\))?", "PostgreSQL [version]"),
     (r"\bera (A|B|C\+?|D|E\+?)([:,; ])", "era [era]$2"),
     // Ages depend on how fast the test ran.
-    (r"([^\w ]|[a-z][a-z] |  |^)\d+s ago\b", "${1}now"),
-    (r"\b\d+[dhms]( \d+[hms])*\b", "[span]"),
+    (r"\b\d+[dhm]( \d+[hms])*\b", "[span]"),
+    (r"\b\d+s ago\b", "now"),
+    (r"\b\d+s\b", "[span]"),
     // So do the widths of the columns that hold any of the above.
     (r"(\S)  +", "$1  "),
     (r" +$", ""),
@@ -111,8 +112,11 @@ fn host_name() -> String {
 
 #[test]
 fn a_slow_run_has_the_same_screen_as_a_fast_one() {
-    let fast = "parked now by maria   in 5m      waits for 1h\nheld 1m 2s ago";
-    let slow = "parked 3s ago by maria  in 4m 57s  waits for 1h 1m\nheld 1m 5s ago";
+    let fast = "parked now by maria   in 5m      waits for 1h\nheld 1m 2s ago, last: now";
+    let slow = "parked 3s ago by maria  in 4m 57s  waits for 1h 1m\nheld 1m 5s ago, last: 2s ago";
     assert_eq!(normalized(fast), normalized(slow));
-    assert_eq!(normalized(fast), "parked now by maria  in [span]  waits for [span]\nheld [span] ago");
+    assert_eq!(
+        normalized(fast),
+        "parked now by maria  in [span]  waits for [span]\nheld [span] ago, last: now"
+    );
 }
