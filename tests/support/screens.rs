@@ -85,7 +85,7 @@ const VARYING: [(&str, &str); 13] = [
     // Ages depend on how fast the test ran.
     (r"\b\d+[dhm]( \d+[hms])*\b", "[span]"),
     (r"\b\d+s ago\b", "now"),
-    (r"\b\d+s\b", "[span]"),
+    (r"\b\d+s\b|\[duration\]", "[span]"),
     // So do the widths of the columns that hold any of the above.
     (r"(\S)  +", "$1  "),
     (r" +$", ""),
