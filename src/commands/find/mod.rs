@@ -18,6 +18,7 @@ use crate::domain::scope::Scope;
 use crate::domain::sought::SearchText;
 use crate::domain::tools::duration;
 use crate::domain::tools::duration::exact;
+use crate::domain::tools::text::counted;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::ReadTx;
@@ -67,7 +68,15 @@ impl SearchArea {
         self.into()
     }
 
-    /// The plural noun for use in a sentence.
+    /// The noun for use in a sentence.
+    const fn row(self) -> &'static str {
+        match self {
+            Self::DeadLetters => "dead letter",
+            Self::Work => "work row",
+            Self::Events => "event",
+        }
+    }
+
     const fn rows(self) -> &'static str {
         match self {
             Self::DeadLetters => "dead letters",
@@ -283,7 +292,7 @@ fn extents(results: &[ServiceResults]) -> Vec<Extent> {
 /// Says what was searched, such as `Searched 40 dead letters and 12 events`.
 fn describe_extents(extents: &[Extent]) -> String {
     let seen: Vec<String> =
-        extents.iter().map(|extent| format!("{} {}", extent.rows, extent.place.rows())).collect();
+        extents.iter().map(|extent| counted(extent.rows, extent.place.row(), extent.place.rows())).collect();
     match seen.split_last() {
         Some((last, [])) => format!("Searched {last}"),
         Some((last, others)) => format!("Searched {} and {last}", others.join(", ")),

@@ -59,7 +59,9 @@ impl Notified {
             Self::Owners => "the instance that owns the stream is notified".to_owned(),
             Self::Everyone(1) => "the live instance is notified".to_owned(),
             Self::Everyone(live) => format!("all {live} live instances are notified"),
-            Self::Nobody => "no instance of the service is running; it will run when one starts".to_owned(),
+            Self::Nobody => {
+                "no instance of the service is running, so work waits until one starts".to_owned()
+            }
         }
     }
 }
