@@ -165,7 +165,7 @@ pub static RESULTS: Kind<ResultRow> = Kind {
     summary: &[
         (
             "operation_id",
-            "the operation id in the audit log; null if nothing was selected, because nothing is logged then",
+            "the operation id in the audit log; null if nothing was selected (empty operations aren't logged)",
         ),
         ("action", "the requested action"),
         ("matched", "items: done + skipped + failed + pending"),

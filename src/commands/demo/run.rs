@@ -31,7 +31,7 @@ enum Command {
     },
     /// Process the demo's waiting messages, as its service would
     ///
-    /// For this worker the broker is back up, so messages that failed because of the broker succeed. Invalid messages
+    /// Simulates a recovered broker, so messages that failed with a broker error now succeed. Invalid messages
     /// fail again. The worker finishes the messages it has claimed before it exits.
     Work {
         /// How long to run; by default, until no more messages can be processed

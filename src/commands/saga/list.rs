@@ -103,7 +103,7 @@ pub(super) fn odd_cell(saga: &Saga) -> Cell {
 /// The columns that `saga list` and `saga show` share.
 pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
     [
-        Column::new("saga", "the kind of saga: NAME of [saga.NAME] in the configuration")
+        Column::new("saga", "saga name, as defined by [saga.NAME] in the configuration")
             .shows(|row| row.kind.clone().into()),
         Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),

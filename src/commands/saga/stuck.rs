@@ -169,7 +169,7 @@ pub static KIND: Kind<StuckSaga> = Kind {
     version: 1,
     doc: "One unfinished saga that at least one test reports as stuck",
     columns: &[
-        Column::new("saga", "the kind of saga: NAME of [saga.NAME] in the configuration")
+        Column::new("saga", "saga name, as defined by [saga.NAME] in the configuration")
             .shows(|row| row.kind.clone().into()),
         Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),

@@ -299,7 +299,7 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
             "is_event" => {
                 ("kind-lost", "can't tell whether it is an event, so it would be handled as a command")
             }
-            _ => ("lossy", "one of its columns is lost"),
+            _ => ("lossy", "one of its original column values can't be restored"),
         };
         found.push(Objection::unless("--allow-lossy", code, message));
     }

@@ -62,7 +62,7 @@ impl MessageTrace {
                 .map_or_else(String::new, |version| format!("version {version} of its stream, "));
             let stamp = match event.commit_sequence {
                 Some(sequence) => format!("commit {sequence}"),
-                None => "not stamped, so projections cannot see it".to_owned(),
+                None => "no commit sequence, so projections can't see it".to_owned(),
             };
             let body = match (event.has_body, event.ephemeral()) {
                 (true, _) => "body stored",
