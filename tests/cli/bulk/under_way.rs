@@ -135,7 +135,8 @@ async fn a_stream_is_never_in_two_transactions_at_once(db: TestDatabase) {
     // Another applier has the first five of the fifteen of one stream.
     let holder = hold(&db, "SELECT FROM whizbang_operator.members WHERE ordinal < 5 FOR UPDATE").await;
     let left = resume(&db, &operation).run().expect_status(6);
-    screens.add_text("stderr", &left.stderr);
+    // The counts in the warnings depend on random ids.
+    screens.add_text("error", &left.stderr[left.stderr.find("error: ").unwrap()..]);
     assert_eq!(state(&db).await, (5, 5), "those of other streams");
     assert_eq!(totals(&program_show(&db, &operation)), [20, 5, 0, 0, 15]);
     drop(holder);
