@@ -71,6 +71,7 @@ pub enum Command {
     #[command(subcommand)]
     Dlq(commands::dlq::Command),
     /// Move messages to the dead-letter queue
+    #[command(visible_alias = "dead-letter")]
     Promote(commands::promote::Promote),
     /// Pause messages until you unpark them
     Park(commands::park::Park),
@@ -82,6 +83,9 @@ pub enum Command {
     #[command(name = "release-lease", visible_alias = "release")]
     Release(commands::release::Release),
     /// Requeue dead letters so that they run again
+    ///
+    /// A replayed message keeps its id, so a receiver that has already seen it drops it as a duplicate (within 30
+    /// days by default). A replayed inbox message goes behind any that are waiting in its stream.
     Replay(commands::replay::Replay),
     /// Undo your last change, or a specific one
     Undo(commands::undo::Undo),

@@ -1,5 +1,7 @@
 //! The context of a database command: console, settings, store, clock and actor.
 
+use std::cell::OnceCell;
+
 use crate::domain::change::Actor;
 use crate::domain::invariant::{BuiltIn, Invariant};
 use crate::domain::printed::{Command, command};
@@ -17,10 +19,12 @@ pub struct Context<'a> {
     pub store: Store,
     pub globals: Globals,
     pub env: Env,
-    /// The command line after redaction, for the record.
+    /// The command line after redaction, for the audit log.
     pub argv: Vec<String>,
     /// Whether the clock is given (WHIZBANG_NOW) rather than taken from the server.
     pub clock_is_given: bool,
+    /// The answer to the prompt for a reason, which a command asks only once.
+    pub typed_reason: OnceCell<String>,
 }
 
 impl Context<'_> {

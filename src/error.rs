@@ -6,7 +6,7 @@
 use std::error::Error as StdError;
 use std::fmt;
 
-/// Exit codes of the program. They are public: scripts depend on them.
+/// Exit codes of whizbang. They are public: scripts depend on them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ExitStatus {
@@ -30,7 +30,7 @@ pub enum ExitStatus {
     Unavailable = 8,
     /// A privilege is missing, or the server is read-only.
     Forbidden = 9,
-    /// A time limit ran out.
+    /// A timeout ran out.
     Timeout = 10,
     /// The audit record could not be written; its transaction was rolled back.
     Audit = 11,

@@ -1,4 +1,4 @@
-//! Messages about changes that need a second person's approval. Such a change is stored as a plan and stops.
+//! Messages about changes that need approval. Such a change is stored as a plan and stops.
 
 use uuid::Uuid;
 

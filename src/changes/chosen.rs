@@ -12,7 +12,7 @@ pub struct Chosen {
     pub members: Members,
     /// Arguments that are not ids, escaped for display.
     pub malformed: Vec<String>,
-    /// How the members were selected, for the record.
+    /// How the members were selected, for the audit log.
     pub selection: Value,
 }
 

@@ -47,6 +47,7 @@ use crate::settings::Sourced;
 use crate::store::record::bulk::Members;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::{AuditedTx, Mode, ReadTx, Request, Settled};
+use crate::ui;
 
 /// One kind of change, such as replay or park.
 #[allow(async_fn_in_trait, reason = "only ever called with static dispatch on one thread")]
@@ -112,7 +113,7 @@ pub trait Verb {
 
     /// Changes each row if it is still in the expected state, and records it as it was before.
     ///
-    /// Each item comes with its ordinal in the record. Returns one outcome for each item, in order.
+    /// Each item comes with its ordinal in the audit log. Returns one outcome for each item, in order.
     async fn apply(
         &self,
         tx: &mut AuditedTx<'_>,
@@ -159,7 +160,7 @@ pub fn new_request(context: &Context<'_>, action: Action, why: &ActionReason) ->
     })
 }
 
-/// Takes the reason from the flags or else from the environment. A missing reason is a usage error.
+/// Takes the reason from the flags, the environment or a prompt. Without any, it is a usage error.
 ///
 /// Also passes `--allow-unknown-schema` on to the store.
 pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason> {
@@ -168,5 +169,10 @@ pub fn reason(context: &Context<'_>, flags: &ChangeFlags) -> Result<ActionReason
     }
     let settings = &context.settings;
     let fallback = |text: &Option<Sourced<String>>| text.as_ref().map(|text| text.value.clone());
-    flags.action_reason(fallback(&settings.reason), fallback(&settings.ticket))
+    let mut reason = fallback(&settings.reason).or_else(|| context.typed_reason.get().cloned());
+    if reason.is_none() && flags.reason.is_none() && !flags.dry_run && context.console.interactive() {
+        let typed = ui::ask("Reason", None)?;
+        reason = Some(context.typed_reason.get_or_init(|| typed).clone());
+    }
+    flags.action_reason(reason, fallback(&settings.ticket))
 }

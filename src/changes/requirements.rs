@@ -97,15 +97,16 @@ impl Requirements {
             (0, 1) => self.more.first_key_value().map(|(flags, _)| flags.clone()),
             _ => None,
         };
-        if alone.is_none() {
+        // A preview for people names the flags beside the reasons for skipping.
+        let is_named = self.ready > 0 && console.layout().is_for_people() && !console.layout().wide;
+        if alone.is_none() && !is_named {
             self.print_override_flags(console);
         }
         if self.ready == 0 && self.more.is_empty() {
             console.note(&format!("{DRY}; the real run would also change nothing"));
             return;
         }
-        let one_of_them =
-            (self.ready == 0 && alone.is_none()).then(|| "one of the flag combinations above".to_owned());
+        let one_of_them = (self.ready == 0 && alone.is_none()).then(|| "some of the flags above".to_owned());
         let flags = Vec::from_iter(approval.iter().cloned().chain(alone)).join(" ");
         let needs = [flags.as_str()].into_iter().chain(one_of_them.as_deref()).chain(also.iter().copied());
         let needs: Vec<&str> = needs.filter(|need| !need.is_empty()).collect();
@@ -118,14 +119,10 @@ impl Requirements {
     /// Prints which flags would allow more items.
     pub fn print_override_flags(&self, console: &mut Console) {
         let more = if self.ready > 0 { " more" } else { "" };
-        for (flags, count) in &self.more {
-            console.note(&format!("{count}{more} would be changed with {flags}"));
-        }
-        if self.more.len() > 1 {
-            let flags: BTreeSet<&str> = self.more.keys().flat_map(|flags| flags.split(' ')).collect();
-            let flags = Vec::from_iter(flags).join(" ");
-            let count: u64 = self.more.values().sum();
-            console.note(&format!("all {count} would be changed with {flags}"));
+        let flags: BTreeSet<&str> = self.more.keys().flat_map(|flags| flags.split(' ')).collect();
+        let count: u64 = self.more.values().sum();
+        if count > 0 {
+            console.note(&format!("{count}{more} would be changed with {}", Vec::from_iter(flags).join(" ")));
         }
     }
 }

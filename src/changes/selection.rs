@@ -33,7 +33,7 @@ pub trait Filter: Args {
 
     fn recorded_tables(&self) -> Value;
 
-    /// The whole filter for the record, with `--where` conditions redacted.
+    /// The whole filter for the audit log, with `--where` conditions redacted.
     fn recorded(&self, settings: &Settings) -> Map<String, Value> {
         let mut recorded = self.given();
         if let Some(Value::Array(conditions)) = recorded.get_mut("where") {

@@ -4,9 +4,9 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::signature::{ErrorSignature, normalized, signature};
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::domain::work_row::WorkRow;
-use crate::view::short_type;
+use crate::view::{short_error, short_type};
 
-const ERROR_WIDTH: usize = 120;
+const ERROR_WIDTH: usize = 60;
 
 /// A message, or the work of a projection.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,7 +32,7 @@ impl Subject {
     pub fn describe(&self) -> String {
         let name = short_type(&self.name);
         let error = escape_terminal(first_line(self.error.as_deref().unwrap_or_default())).into_owned();
-        let error = truncate_width(&error, ERROR_WIDTH);
+        let error = truncate_width(short_error(&error), ERROR_WIDTH);
         let parts = [escape_terminal(name).into_owned(), error.into_owned()];
         let parts: Vec<String> = parts.into_iter().filter(|part| !part.is_empty()).collect();
         parts.join(", ")
@@ -57,7 +57,7 @@ mod tests {
         let error = "\nSystem.TimeoutException: no answer\n   at Shop.Send()";
         assert_eq!(
             of("Shop.Orders.OrderPlaced, Shop.Orders", Some(error)),
-            "OrderPlaced, System.TimeoutException: no answer"
+            "OrderPlaced, TimeoutException: no answer"
         );
         assert_eq!(of("OrderPlaced", None), "OrderPlaced");
         assert_eq!(of("", None), "");

@@ -28,7 +28,7 @@ pub(super) struct Trial {
     not_tried: Option<NotTried>,
     /// Why the change would be refused as a whole.
     refusal: Option<Error>,
-    /// Whether a second person has to approve the change.
+    /// Whether the change needs approval.
     pub needs_approver: bool,
 }
 

@@ -8,8 +8,10 @@ use crate::domain::change::{ItemResult, Outcome};
 use crate::domain::replay::restore::NEW;
 use crate::domain::signature::masked;
 
-/// How many kinds are printed. Nobody would read more.
+/// How many kinds a plan records.
 const KINDS: usize = 8;
+/// How many kinds are printed with a result. People don't read more.
+const PRINTED: usize = 3;
 
 #[derive(Clone, Debug, Default)]
 pub struct Warnings {
@@ -71,8 +73,8 @@ impl Warnings {
     /// One sentence for each kind, the most frequent first.
     pub fn lines(&self) -> impl Iterator<Item = String> {
         let kinds = self.kinds();
-        let more = kinds.len().saturating_sub(KINDS);
-        let lines = kinds.into_iter().take(KINDS).map(|WarningKind { count, named, text }| match count {
+        let more = kinds.len().saturating_sub(PRINTED);
+        let lines = kinds.into_iter().take(PRINTED).map(|WarningKind { count, named, text }| match count {
             1 => format!("{named}: {text}"),
             _ => format!("{count} items, such as {named}: {text}"),
         });

@@ -30,7 +30,7 @@ pub struct CheckOptions {
     /// Whether to count their followers even without a suitable index.
     pub followers: bool,
     /// Whether to count dead letters per hour.
-    pub deaths_by_hour: bool,
+    pub dead_letters_by_hour: bool,
     /// The configured sagas, or the error from loading them.
     pub definitions: Cached<Vec<Definition>>,
     /// The invariants, or the error from loading them.
@@ -49,7 +49,7 @@ impl CheckOptions {
             named: false,
             streams: 1,
             followers: false,
-            deaths_by_hour: false,
+            dead_letters_by_hour: false,
             definitions,
             invariants,
         }
@@ -133,7 +133,8 @@ impl ServiceCache {
     pub async fn dead_letters(&mut self, tx: &mut ReadTx<'_>) -> Result<&DeadLetterTotals> {
         if let Cached::Empty = self.dead_letters {
             self.dead_letters = Cached::from(
-                dead_letter_totals::count(tx, self.options.new_within, self.options.deaths_by_hour).await,
+                dead_letter_totals::count(tx, self.options.new_within, self.options.dead_letters_by_hour)
+                    .await,
             );
         }
         self.dead_letters.get()

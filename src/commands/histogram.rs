@@ -56,7 +56,7 @@ const COLUMNS: &[Field<InService<Bar>>] = &[
         "number of dead letters that need a decision because no operator has made one and the service won't recover them automatically",
     )
     .right()
-        .shows(|bar| bar.group.needs_you.into()),
+        .shows(|bar| bar.group.needs_decision.into()),
 ];
 
 const SUMMARY: &[(&str, &str)] = &[

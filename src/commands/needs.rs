@@ -1,12 +1,15 @@
 //! What needs attention in a service, according to the checks. `overview`, `watch` and `report` share this list.
 
+use super::vitals::Vitals;
 use crate::checks::Finding;
 use crate::domain::check::State;
-use crate::domain::printed::Command;
+use crate::domain::printed::{Command, command};
+use crate::domain::tools::text::counted;
 use crate::error::ExitStatus;
+use crate::store::service::parts::Part;
 use crate::view::{Column, Field, Rows};
 
-/// The checks, most urgent first.
+/// The checks in the order in which to deal with them, if they are equally severe.
 const URGENCY: [&str; 20] = [
     "standby",
     "instances",
@@ -30,6 +33,9 @@ const URGENCY: [&str; 20] = [
     "backlog",
 ];
 
+/// These usually follow from another problem, so they come last however severe they are.
+const SYMPTOMS: [&str; 2] = ["oldest", "backlog"];
+
 pub(super) struct Need<'f> {
     pub finding: &'f Finding,
     pub text: &'f str,
@@ -48,8 +54,57 @@ pub(super) fn needs(findings: &[Finding]) -> Vec<Need<'_>> {
             Some(Need { finding, text: &need.text, command, remedy: need.remedy.as_deref() })
         })
         .collect();
-    needs.sort_by_key(|need| URGENCY.iter().position(|name| *name == need.finding.name));
+    needs.sort_by_key(|Need { finding, .. }| {
+        let urgency = URGENCY.iter().position(|name| *name == finding.name);
+        (SYMPTOMS.contains(&finding.name), finding.state != State::Critical, urgency)
+    });
     needs
+}
+
+/// Work that somebody put off. It needs no attention now, but must not be forgotten.
+pub(super) struct Postponed {
+    /// The check that would report it.
+    pub check: &'static str,
+    pub text: String,
+    pub command: Command,
+}
+
+/// Lists the dead letters that operators hold, and the acknowledged checks.
+pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
+    let of = |command: Command| command.of(vitals.service.as_str());
+    let held = vitals.dead_letters.as_ref().and_then(|totals| totals.held_by_operators());
+    let held = held.map(|(count, oldest)| {
+        let at_least = if vitals.parts.contains(&Part::DeadLetters) { "at least " } else { "" };
+        let letters = counted(count, "dead letter", "dead letters");
+        Postponed {
+            check: "dead-letters",
+            text: format!("{at_least}{letters}, oldest {}", oldest.ago(vitals.now)),
+            command: of(command!("dlq list --status held-by-operator")),
+        }
+    });
+    let acknowledged = vitals.findings.iter().filter_map(|finding| {
+        let (by, known) = finding.acknowledged.as_ref()?;
+        let (text, command) = match &finding.need {
+            Some(need) => (&need.text, &need.command),
+            None => (&finding.message, &finding.command),
+        };
+        let until = known.until.relative_to(vitals.now);
+        let text = format!("{text} (acknowledged by {}, expires {until})", by.actor);
+        Some(Postponed { check: finding.name, text, command: of(Command::new(command)) })
+    });
+    held.into_iter().chain(acknowledged).collect()
+}
+
+/// Says what resolves by itself, provided that the service claims work.
+pub(super) fn automatic(vitals: &Vitals) -> Option<String> {
+    vitals.circumstances.as_ref().filter(|circumstances| circumstances.standstill().is_none())?;
+    let streams = vitals.survey().map_or(0, |survey| survey.streams.by_themselves());
+    let letters = vitals.dead_letters.as_ref().map_or(0, |totals| totals.retried_automatically());
+    let parts = [(streams, "stream", "streams"), (letters, "dead letter", "dead letters")];
+    let parts = parts.into_iter().filter(|(count, ..)| *count > 0);
+    let parts: Vec<String> = parts.map(|(count, one, many)| counted(count, one, many)).collect();
+    let at_least = if vitals.parts.is_empty() { "" } else { "at least " };
+    (!parts.is_empty()).then(|| format!("{at_least}{} will be retried automatically", parts.join(" and ")))
 }
 
 /// The checks that could not determine their state.
@@ -102,4 +157,10 @@ pub(super) const COLUMNS: &[Field<NeedRow>] = &[
     Column::new("remedy", "the cause and how to fix it, if the service itself is at fault")
         .wide()
         .shows(|need| need.remedy.clone().into()),
+];
+
+pub(super) const POSTPONED: &[Field<Postponed>] = &[
+    Column::new("check", "the `whizbang check` check that it belongs to").shows(|row| row.check.into()),
+    Column::new("text", "description of what was postponed").shows(|row| row.text.clone().into()),
+    Column::new("command", "the command that lists it").shows(|row| row.command.line().into()),
 ];

@@ -4,6 +4,7 @@
 
 use super::needs::unknown;
 use crate::checks::{Cached, CheckOptions, Finding, Round, run_all_checks};
+use crate::context::Context;
 use crate::domain::diagnosis::{Cause, Circumstances, Survey, cause};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
@@ -37,7 +38,15 @@ pub struct DiagnosedLane {
     pub cause: Option<Cause>,
 }
 
+/// How many blocked streams are fetched, so that the followers of the stuck ones can be counted.
+const FETCHED_STREAMS: i64 = 25;
+
 impl Vitals {
+    /// The options of the reports for people, which must all say the same.
+    pub fn options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
+        CheckOptions { streams: FETCHED_STREAMS, followers: true, ..CheckOptions::of(context, min_attempts) }
+    }
+
     /// Reads each service in scope. Fails only if nothing at all can be read of a service.
     pub async fn fetch(store: &mut Store, options: &CheckOptions) -> Result<Vec<Self>> {
         run_all_checks(store, options).await?.into_iter().map(Self::of).collect()
@@ -85,8 +94,7 @@ impl Vitals {
                 "they are blocked by another message in their stream".to_owned()
             }
             _ if self.parts.contains(&Part::Outbox) => return,
-            (None, 1) => "the only live instance has not claimed them".to_owned(),
-            (None, live) => format!("none of the {live} live instances has claimed them"),
+            (None, _) => "the instances are not keeping up".to_owned(),
         };
         let needs = self.findings.iter_mut().filter(|finding| finding.name == "oldest");
         needs

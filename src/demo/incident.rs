@@ -14,7 +14,7 @@ use crate::store::service::whizbang_schema::Shape;
 pub const DATABASE: &str = "shop";
 /// The name of both the service and its schema.
 pub const SCHEMA: &str = "orders";
-/// The role that gives second-person approvals.
+/// The role that gives approvals.
 pub const APPROVER: &str = "hana";
 
 /// These run in order in one transaction, so `now()` is constant.
@@ -107,9 +107,9 @@ pub async fn exists(server: &Server) -> Result<bool> {
 }
 
 /// Looks up the tour's ids. The incident must be untouched.
-pub async fn cast(server: &Server) -> Result<TourIds> {
+pub async fn tour_ids(server: &Server) -> Result<TourIds> {
     let mut connection = connect(server, DATABASE).await?;
-    sqlx::query_as(include_str!("sql/cast.sql")).fetch_one(&mut connection).await.map_err(failure)
+    sqlx::query_as(include_str!("sql/tour_ids.sql")).fetch_one(&mut connection).await.map_err(failure)
 }
 
 pub(super) async fn connect(server: &Server, database: &str) -> Result<PgConnection> {

@@ -121,7 +121,7 @@ impl Worker {
         Ok((row.try_get(0)?, row.try_get(1)?))
     }
 
-    /// Reports a failure, which sets the Failed bit, stores the error and schedules another try.
+    /// Reports a failure, which sets the Failed bit, stores the error and schedules a retry.
     pub async fn fail(&mut self, table: WorkTable, id: Uuid, reason: i32, error: &str) -> Result<()> {
         let sql = match table {
             WorkTable::Outbox => "SELECT process_outbox_failures($1, now())",

@@ -48,7 +48,7 @@ pub struct Campaign {
     pub probes: i32,
     /// Probes that were handled.
     pub succeeded: i32,
-    /// Probes that died again.
+    /// Probes that were dead-lettered again.
     pub failed: i32,
     pub verdict: CampaignVerdict,
     pub verdict_at: Option<Instant>,

@@ -99,6 +99,7 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
             changes("park"),
             changes("unpark"),
             changes("promote"),
+            changes("dead-letter"),
             changes("release-lease"),
             changes("release"),
             changes("undo"),
@@ -162,7 +163,7 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
     ("Others", &[local("completions"), local("man"), local("demo"), local("help")]),
 ];
 
-/// The command that a line begins with. The line excludes the program's name.
+/// The command that a line begins with. The line excludes whizbang's name.
 pub fn find(line: &str) -> Option<&'static Declaration> {
     TOPICS.iter().flat_map(|(_, commands)| *commands).find(|command| {
         line.strip_prefix(command.path).is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))

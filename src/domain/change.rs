@@ -51,17 +51,17 @@ pub enum Action {
     Complete,
     /// Repairs a saga by a policy.
     Reconcile,
-    /// Takes back what an operation did.
+    /// Undoes what an operation did.
     Undo,
     /// Runs a runbook. The operations of its steps are children of this one.
     Runbook,
     /// Silences a check for a time.
     Acknowledge,
-    /// Sets which changes need a second person.
+    /// Sets which changes need approval.
     Policy,
     /// Reads the contents of messages, and changes nothing.
     Look,
-    /// Removes the row images of old operations from the record.
+    /// Removes the row images of old operations from the audit log.
     Prune,
     /// Creates or upgrades our own schema.
     Migrate,
@@ -105,7 +105,7 @@ impl Action {
         )
     }
 
-    /// Whether the action writes to the service's tables as well as to our record.
+    /// Whether the action writes to the service's tables as well as to the audit log.
     pub const fn changes_the_service(self) -> bool {
         !matches!(
             self,

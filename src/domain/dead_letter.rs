@@ -70,7 +70,7 @@ pub enum Next {
     HeldUntilCampaign,
     /// Its recovery began and did not end; the service recovers only what is pending.
     Interrupted,
-    /// Its message was put back and waits in its queue, or is being handled.
+    /// Its message was requeued and waits in its queue, or is being handled.
     InQueue,
     GivenUp,
     Done,

@@ -8,7 +8,7 @@ use uuid::Uuid;
 
 use super::failure_reason::FailureReason;
 use super::judgement::{Judge, Judgement, Verdict};
-use super::signature::{ErrorSignature, signature};
+use super::signature::{ErrorGroupKey, ErrorSignature, signature};
 use super::status::RecoveryStatus;
 use super::tables::{SourceTable, WorkTable};
 use super::tools::bound::Bound;
@@ -26,7 +26,7 @@ pub struct MessageFilter {
     pub perspectives: Vec<Glob>,
     pub stream_ids: Vec<Uuid>,
     /// Checked on the client, because the database cannot compute signatures.
-    pub signatures: Vec<ErrorSignature>,
+    pub signatures: Vec<ErrorGroupKey>,
     /// Also checked on the client.
     pub verdicts: Vec<Verdict>,
     pub judge: Arc<Judge>,
@@ -57,7 +57,7 @@ impl MessageFilter {
     }
 
     pub fn admits_signature(&self, found: Option<ErrorSignature>) -> bool {
-        self.signatures.is_empty() || found.is_some_and(|found| self.signatures.contains(&found))
+        self.signatures.is_empty() || self.signatures.contains(&ErrorGroupKey(found))
     }
 
     pub fn admits_verdict(&self, verdict: Option<Verdict>) -> bool {

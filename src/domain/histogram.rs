@@ -15,7 +15,7 @@ pub struct Group {
     pub example: Option<String>,
     pub count: i64,
     /// How many of the dead letters wait for an operator's decision.
-    pub needs_you: Option<i64>,
+    pub needs_decision: Option<i64>,
     pub oldest: Option<Instant>,
     pub newest: Option<Instant>,
 }
@@ -55,7 +55,8 @@ impl Tally {
             return;
         };
         known.count += group.count;
-        known.needs_you = known.needs_you.zip(group.needs_you).map(|(known, more)| known + more);
+        known.needs_decision =
+            known.needs_decision.zip(group.needs_decision).map(|(known, more)| known + more);
         known.oldest = [known.oldest, group.oldest].into_iter().flatten().min();
         known.newest = known.newest.max(group.newest);
         known.example = known.example.take().or(group.example);

@@ -33,7 +33,7 @@ impl Severity {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum RepairPolicy {
-    /// Take back what was done.
+    /// Undo what was done.
     Compensate,
     /// Complete the saga if the probes confirm every effect.
     ProbeAndComplete,
@@ -149,7 +149,7 @@ pub enum BuiltIn {
     TwoUnrecoveredIncarnations,
     /// A row was claimed more often than the cap allows, and no error was ever reported.
     PastCapWithoutError,
-    /// An at-most-once occurrence that failed blocks its stream for ever (facts §3.2, §4).
+    /// An at-most-once occurrence that failed blocks its stream indefinitely (facts §3.2, §4).
     StreamBlockedForEver,
     /// The next maintenance, or one within a day, deletes an inbox row that nobody has run (facts §6.11).
     InboxAboutToBeDeleted,

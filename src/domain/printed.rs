@@ -7,6 +7,7 @@ use std::ffi::OsString;
 use std::fmt;
 use std::path::Path;
 use std::sync::OnceLock;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::catalog::{self, Effect};
 use super::shell::CommandLine;
@@ -33,6 +34,14 @@ fn own_name(program: Option<&OsString>) -> &'static str {
 /// The program name to print.
 pub fn program() -> &'static str {
     PROGRAM.get().copied().unwrap_or(NAMES[0])
+}
+
+/// Whether a missing reason will be asked for, so that printed commands need no `--reason`.
+static PROMPTS_FOR_REASON: AtomicBool = AtomicBool::new(false);
+
+/// Declares that the user is at a terminal, where they will paste the printed commands.
+pub fn set_interactive(interactive: bool) {
+    PROMPTS_FOR_REASON.store(interactive, Ordering::Relaxed);
 }
 
 /// Substitutes the program name in a help page. This is safe because `whizbang` means nothing else there.
@@ -134,7 +143,8 @@ impl Command {
         line.push(&self.words);
         // The reason goes last, where it is easy to edit.
         line.insert_before("--reason", &connection.flags(self.service.as_deref()));
-        if effect == Effect::Changes && !line.has("--reason") && !line.has("--dry-run") {
+        let needs_reason = (effect == Effect::Changes || line.has("--ack")) && !line.has("--dry-run");
+        if needs_reason && !line.has("--reason") && !PROMPTS_FOR_REASON.load(Ordering::Relaxed) {
             line.push("--reason '..'");
         }
         format!("{} {}", program(), line.text())

@@ -84,7 +84,7 @@ pub fn recoveries() -> Vec<i32> {
 /// What the service does next with a dead letter that is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PolicyStep {
-    /// Puts the message back into its work table, without the columns that recovery loses.
+    /// Requeues the message in its work table, without the columns that recovery loses.
     Recover {
         /// Which recovery this is, from 1.
         attempt: i32,

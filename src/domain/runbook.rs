@@ -13,7 +13,7 @@ use crate::error::ExitStatus;
 /// A list of commands for one database, read from a file.
 #[derive(Clone, Debug)]
 pub struct Runbook {
-    /// Used for the lock and in the record.
+    /// Used for the lock and in the audit log.
     pub name: String,
     pub reason: Option<String>,
     pub ticket: Option<String>,
@@ -27,7 +27,7 @@ pub struct Runbook {
 pub struct Step {
     /// Used in conditions and reports.
     pub name: String,
-    /// The words of the command, without the program's name.
+    /// The words of the command, without whizbang's name.
     pub run: Vec<String>,
     pub access: StepAccess,
     /// The step runs only if all of these hold.

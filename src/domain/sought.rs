@@ -13,6 +13,37 @@ pub struct SearchText {
     lower: String,
 }
 
+/// What `find` searches for.
+#[derive(Clone, Debug)]
+pub struct Search {
+    /// All words together.
+    pub phrase: SearchText,
+    /// A message that lacks the phrase still matches if it has all of these. Never empty.
+    pub words: Vec<SearchText>,
+    pub tenant: Option<String>,
+}
+
+impl Search {
+    /// Returns `None` if there is nothing to search for.
+    pub fn new(words: &[String], tenant: Option<String>) -> Option<Self> {
+        let words = if words.is_empty() { tenant.as_slice() } else { words };
+        let phrase = SearchText::new(&words.join(" "))?;
+        let words = words.iter().filter_map(|word| SearchText::new(word)).collect();
+        Some(Self { phrase, words, tenant })
+    }
+
+    pub fn admits_tenant(&self, tenant: Option<&str>) -> bool {
+        self.tenant.is_none() || self.tenant.as_deref() == tenant
+    }
+}
+
+/// The tenant in a message's saved scope, or else in the last current hop of its envelope (facts §3.6).
+pub fn tenant(scope: Option<&Value>, envelope: Option<&Value>) -> Option<String> {
+    let hops = envelope.and_then(|envelope| envelope["h"].as_array()).into_iter().flatten();
+    let of_hops = hops.filter(|hop| hop["ty"] != 1).filter_map(|hop| hop.pointer("/sc/v/Sc")).next_back();
+    Some(scope.filter(|scope| !scope.is_null()).or(of_hops)?["t"].as_str()?.to_owned())
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TextMatch {
     /// The place, as `--where` takes it: `payload.orderNumber`.

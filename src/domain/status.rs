@@ -75,7 +75,10 @@ static RECOVERY_NAMES: Names = Names {
         (2, "held"),
         (3, "recovered"),
         (4, "given-up"),
+        // Only for filters. `service/dead_letters/passing.sql` defines these.
         (-1, "undecided"),
+        (-2, "needs-decision"),
+        (-3, "held-by-operator"),
     ],
 };
 

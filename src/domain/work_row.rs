@@ -84,7 +84,7 @@ impl WorkRow {
         }
     }
 
-    /// Whether the row has an unexpired lease. A lease without an expiry lasts for ever (facts §4).
+    /// Whether the row has an unexpired lease. A lease without an expiry lasts indefinitely (facts §4).
     pub fn leased(&self, now: Instant) -> bool {
         self.instance_id.is_some() && self.lease_expiry.is_none_or(|expiry| expiry >= now)
     }
@@ -98,9 +98,9 @@ pub enum WorkState {
     Done,
     /// Waits for the coalesce worker; nothing claims it (facts §1.1).
     Coalescing,
-    /// Held by an instance whose lease has not run out. A holder without an expiry holds for ever (facts §4).
+    /// Held by an instance whose lease has not run out. A holder without an expiry holds indefinitely (facts §4).
     Leased,
-    /// Waits for ever.
+    /// Waits indefinitely.
     Parked,
     /// Failed, and waits for its next try.
     Retrying,

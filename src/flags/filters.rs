@@ -13,7 +13,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::{Attempts, DeadLetterFilter, MessageFilter, WorkFilter};
 use crate::domain::judgement::{Judge, Verdict};
 use crate::domain::printed::quote;
-use crate::domain::signature::ErrorSignature;
+use crate::domain::signature::ErrorGroupKey;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::tools::glob::{Glob, MAX_PATTERN_BYTES};
@@ -42,9 +42,12 @@ pub struct MessageFlags {
     /// Stream id
     #[arg(long = "stream", value_name = "ID", value_parser = parse_uuid)]
     stream_ids: Vec<Uuid>,
-    /// Error signature, as shown by `dlq groups`
+    /// Tenant in the message's scope
+    #[arg(long, value_name = "NAME")]
+    tenant: Option<String>,
+    /// Error signature, as shown by `dlq groups`, or `none` for messages without an error text
     #[arg(long = "signature", value_name = "SIGNATURE")]
-    signatures: Vec<ErrorSignature>,
+    signatures: Vec<ErrorGroupKey>,
     /// Recommended action for the error; see `whizbang classify`
     #[arg(long = "verdict", value_enum, value_name = "VERDICT")]
     verdicts: Vec<Verdict>,
@@ -68,12 +71,18 @@ pub struct MessageFlags {
     /// --since)
     #[arg(long, alias = "since", value_name = "TIME|DURATION")]
     newer_than: Option<String>,
-    /// Match a value in the message: `payload.orderNumber=4711`, or `scope.tenant=acme` for a tenant
+    /// Match a value in the message, such as `payload.orderNumber=4711`
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
 }
 
-/// The given conditions, keyed by flag name, for the record.
+/// Adds the condition of `--tenant` to those of `--where`.
+pub fn with_tenant(mut conditions: Vec<WhereClause>, tenant: Option<String>) -> Vec<WhereClause> {
+    conditions.extend(tenant.map(|value| WhereClause { path: vec!["scope".into(), "t".into()], value }));
+    conditions
+}
+
+/// The given conditions, keyed by flag name, for the audit log.
 type Conditions = Map<String, Value>;
 
 fn all<T: ToString>(given: &mut Conditions, flag: &str, values: &[T]) {
@@ -96,6 +105,7 @@ impl MessageFlags {
         all(&mut given, "destination", &self.destinations);
         all(&mut given, "perspective", &self.perspectives);
         all(&mut given, "stream", &self.stream_ids);
+        one(&mut given, "tenant", self.tenant.clone());
         all(&mut given, "signature", &self.signatures);
         all(&mut given, "verdict", &self.verdicts);
         all(&mut given, "error-contains", &self.error_contains);
@@ -147,7 +157,7 @@ impl MessageFlags {
             never_attempted: self.never_attempted,
             older_than: bound("--older-than", self.older_than)?,
             newer_than: bound("--newer-than", self.newer_than)?,
-            conditions: self.conditions,
+            conditions: with_tenant(self.conditions, self.tenant),
         })
     }
 }
@@ -160,8 +170,8 @@ pub struct DeadLetterFlags {
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
     messages: MessageFlags,
-    /// Status: pending, recovering, held, recovered, given-up or undecided (not recovered, given up or held
-    /// by an operator)
+    /// Status: pending, recovering, held, recovered, given-up, held-by-operator, undecided (open and not held
+    /// by an operator) or needs-decision (undecided, and the service won't retry it)
     #[arg(long = "status", value_name = "STATUS", value_parser = NamedValue::<RecoveryStatus>::new(RecoveryStatus::names()), hide_possible_values = true)]
     statuses: Vec<RecoveryStatus>,
     /// Service version that was running when the message was dead-lettered
@@ -169,10 +179,10 @@ pub struct DeadLetterFlags {
     generations: Vec<String>,
 }
 
-/// Formats the conditions as flags, each with a leading space. `but` is omitted, because repeating a flag would widen
+/// Formats the conditions as flags, each with a leading space. Those in `but` are omitted, because repeating a flag would widen
 /// it.
-fn typed(tables: Vec<&str>, given: &Conditions, but: Option<&str>) -> String {
-    let other = |flag: &str| but.is_none_or(|but| but.strip_prefix("--") != Some(flag));
+fn typed(tables: Vec<&str>, given: &Conditions, but: &[&str]) -> String {
+    let other = |flag: &str| !but.iter().any(|but| but.strip_prefix("--") == Some(flag));
     let tables = tables.into_iter().filter(|_| other("table")).map(|table| format!(" --table {table}"));
     let given = given.iter().filter(|(flag, _)| other(flag));
     let conditions = given.flat_map(|(flag, value)| match value {
@@ -195,7 +205,7 @@ fn typed(tables: Vec<&str>, given: &Conditions, but: Option<&str>) -> String {
 
 impl DeadLetterFlags {
     /// Formats all flags except `but`, for a suggested command on the same dead letters.
-    pub fn typed(&self, but: Option<&str>) -> String {
+    pub fn typed(&self, but: &[&str]) -> String {
         typed(self.tables.iter().map(|table| table.name()).collect(), &self.given(), but)
     }
 
@@ -245,7 +255,7 @@ pub struct WorkFlags {
 
 impl WorkFlags {
     /// Formats all flags except `but`, for a suggested command on the same rows.
-    pub fn typed(&self, but: Option<&str>) -> String {
+    pub fn typed(&self, but: &[&str]) -> String {
         typed(self.tables.iter().map(|table| table.name()).collect(), &self.given(), but)
     }
 

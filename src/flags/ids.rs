@@ -7,12 +7,16 @@ use clap::Args;
 use uuid::Uuid;
 
 use crate::domain::printed::{command, quote};
+use crate::domain::tools::ids::ShortId;
 use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
 use crate::input::blocking::interruptible;
 use crate::input::ids::{IdList, Malformed};
 use crate::input::records::unreadable;
 use crate::ui::Console;
+
+const SHORT_IDS: &str = "a short id must match a queued message, a dead letter or an operation; \
+                         files, pipes and changes without a confirmation prompt need whole ids";
 
 /// How many malformed lines are reported individually.
 const MAX_REPORTED_LINES: usize = 5;
@@ -72,8 +76,13 @@ impl IdArgs {
                 }
                 Some(Malformed { line, word }) => {
                     let place = line.map(|line| format!(" on line {line}")).unwrap_or_default();
-                    Error::usage(format!("'{word}'{place} is not a valid id"))
-                        .hint(format!("search for it with {}", command!("find {}", quote(word))))
+                    let error = Error::usage(format!("'{word}'{place} is not a valid id"));
+                    match ShortId::parse(word) {
+                        Some(_) => error.hint(SHORT_IDS),
+                        None => {
+                            error.hint(format!("search for it with {}", command!("find {}", quote(word))))
+                        }
+                    }
                 }
                 None => Error::usage("no ids were given"),
             });

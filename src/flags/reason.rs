@@ -8,7 +8,7 @@ use crate::error::{Error, Result};
 #[derive(Args, Clone, Debug, Default)]
 #[command(next_help_heading = "Change")]
 pub struct ChangeFlags {
-    /// Reason for the change, saved in the audit log [env: WHIZBANG_REASON]
+    /// Reason for the change, saved in the audit log; prompted for on a terminal [env: WHIZBANG_REASON]
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
     /// Incident ticket, saved in the audit log [env: WHIZBANG_TICKET]

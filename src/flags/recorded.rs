@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use crate::error::{Error, Result};
 
-/// Declares flags that each override an objection, with methods to list them and to restore them from the record.
+/// Declares flags that each override an objection, with methods to list them and to restore them from the audit log.
 macro_rules! overrides {
     (
         $(#[$about:meta])*

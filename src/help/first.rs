@@ -26,6 +26,9 @@ const INCIDENT: [(&str, &[&str]); 2] = [
     ("Act", &["retry", "replay", "park", "promote", "undo"]),
 ];
 
+/// Subcommands that repeat a top-level command.
+const DUPLICATES: [(&str, &str); 2] = [("dlq", "replay"), ("operation", "undo")];
+
 pub(super) fn page(program: &Command, length: Length) -> String {
     let mut text = program.get_about().map(|about| format!("{about}\n")).unwrap_or_default();
     let usage = heading("Usage");
@@ -66,12 +69,14 @@ pub(super) fn every_command(program: &Command) -> String {
         text.push_str(&format!("{}\n", heading(title)));
         for name in names {
             let Some((_, about)) = line(program, name) else { continue };
-            text.push_str(&table(&[(format!("{name:<12}"), about)]));
+            text.push_str(&table(&[(format!("{name:<13}"), about)]));
             let below = program.find_subcommand(name).into_iter().flat_map(Command::get_subcommands);
-            let below: Vec<&str> = below.filter(|one| !one.is_hide_set()).map(Command::get_name).collect();
+            let mut below: Vec<&str> =
+                below.filter(|one| !one.is_hide_set()).map(Command::get_name).collect();
+            below.retain(|below| !DUPLICATES.contains(&(name, below)));
             if !below.is_empty() {
-                let lines = wrap(&below.join(", "), WIDTH - 18);
-                text.extend(lines.into_iter().map(|line| format!("{:18}{line}\n", "")));
+                let lines = wrap(&below.join(", "), WIDTH - 19);
+                text.extend(lines.into_iter().map(|line| format!("{:19}{line}\n", "")));
             }
         }
         text.push('\n');

@@ -1,4 +1,4 @@
-//! Stops a command on a signal or at its time limit, and says what became of its change.
+//! Stops a command on a signal or at its timeout, and says what became of its change.
 
 use std::task::Poll;
 use std::time::Duration;

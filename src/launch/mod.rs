@@ -1,8 +1,9 @@
-//! Runs work on one database: resolves the settings, makes the [`Context`], keeps the time limits and disconnects.
+//! Runs work on one database: resolves the settings, makes the [`Context`], keeps the timeouts and disconnects.
 
 mod interruption;
 mod signals;
 
+use std::cell::OnceCell;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use self::interruption::{Interruption, interruptible};
@@ -16,7 +17,7 @@ use crate::settings::{Env, Settings, resolve};
 use crate::store::{Limits, Store, cancel};
 use crate::ui::Console;
 
-/// How the program was started.
+/// How whizbang was started.
 #[derive(Clone)]
 pub struct Launch {
     pub globals: Globals,
@@ -58,6 +59,7 @@ impl Launch {
             env: self.env,
             argv,
             clock_is_given: self.clock.given,
+            typed_reason: OnceCell::new(),
         };
         let result = runtime.block_on(async {
             let result = interruptible(Box::pin(work(&mut context)), work_limit, &progress).await;

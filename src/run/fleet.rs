@@ -1,13 +1,12 @@
 //! What each command does with `--fleet`.
 
-use clap::{CommandFactory, Parser};
+use clap::CommandFactory;
 
+use super::run_line;
 use crate::cli::{Cli, Command};
-use crate::commands::overview::Overview;
 use crate::commands::{self, dlq, message};
-use crate::context::Context;
 use crate::domain::catalog::{self, is_change};
-use crate::domain::conclusion::{Conclusion, Previewed};
+use crate::domain::conclusion::Previewed;
 use crate::domain::printed::{self, command};
 use crate::domain::shell::quote_argument;
 use crate::error::{Error, ExitStatus, Result};
@@ -57,12 +56,6 @@ pub(super) fn run(
 fn merged_report(path: &str) -> Option<Outline> {
     let report = catalog::find(if path.is_empty() { "overview" } else { path })?.fleet_report?;
     commands::kinds().into_iter().find(|kind| kind.name == report)
-}
-
-/// Parses the command line again, because running a command consumes it.
-async fn run_line(argv: &[String], context: &mut Context<'_>) -> Result<Conclusion> {
-    let cli = Cli::try_parse_from(argv).map_err(|error| crate::help::explain(&Cli::whole(), &error))?;
-    Box::pin(cli.command.unwrap_or(Command::Overview(Overview::default())).run(context)).await
 }
 
 fn propose(fleet: &mut Fleet<'_>, argv: &[String]) -> Result<ExitStatus> {

@@ -1,6 +1,7 @@
 //! From the arguments to the exit code: parse, run the command, print what went wrong.
 
 mod fleet;
+mod short_ids;
 
 use std::ffi::OsString;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -8,12 +9,15 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{CommandFactory, Parser};
 
+use self::short_ids::ShortIds;
 use crate::cli::{Cli, Command};
 use crate::commands::overview::Overview;
 use crate::commands::{check, completions, config, runbook};
+use crate::context::Context;
 use crate::domain::catalog::{self, Effect};
 use crate::domain::check::State;
-use crate::domain::printed::{command, named_page, program, started_as};
+use crate::domain::conclusion::Conclusion;
+use crate::domain::printed::{command, named_page, program, set_interactive, started_as};
 use crate::domain::tools::instant::Instant;
 use crate::domain::unquoted;
 use crate::error::{Error, ExitStatus, Result};
@@ -45,7 +49,8 @@ pub fn run(argv: Vec<OsString>, env: Env, mut streams: Streams) -> ExitStatus {
 }
 
 fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
-    let cli = match Cli::try_parse_from(argv) {
+    let short_ids = ShortIds::among(argv, streams.stdin_is_terminal && streams.stderr_is_terminal);
+    let cli = match Cli::try_parse_from(short_ids.with_placeholders(argv)) {
         Ok(cli) => cli,
         Err(error) => return answer(error, argv, &env, streams),
     };
@@ -59,7 +64,8 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     let colour_notes = colour(cli.globals.output.no_color, &env, streams.stderr_is_terminal);
     let mut console = Console::new(streams, layout, cli.globals.output.quiet, colour_notes);
     cli.globals.connection.printed().adopt();
-    let result = clock.and_then(|clock| execute(cli, env, &mut console, argv, clock));
+    set_interactive(console.interactive());
+    let result = clock.and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock));
     result.unwrap_or_else(|error| match unreachable {
         Some(unreachable) => check::unknown(&mut console, &error, unreachable),
         // A closed pipe, as with `head`, is not a failure for a command that only displays data.
@@ -89,7 +95,14 @@ fn named(argv: &[OsString]) -> String {
     innermost_command(&matches).0
 }
 
-fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: Clock) -> Result<ExitStatus> {
+fn execute(
+    cli: Cli,
+    env: Env,
+    console: &mut Console,
+    argv: &[OsString],
+    short_ids: &ShortIds,
+    clock: Clock,
+) -> Result<ExitStatus> {
     let Cli { globals, command } = cli;
     let command = command.unwrap_or(Command::Overview(Overview::default()));
     // These two are the same for every fleet, and must work when the configuration does not.
@@ -112,7 +125,11 @@ fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: 
     }
     let is_doctor = matches!(command, Command::Doctor(_));
     let is_overview = matches!(command, Command::Overview(_));
-    launch.run(console, async |context| match command.run(context).await.map(|ended| ended.status) {
+    let run = async |context: &mut Context<'_>| match short_ids.is_empty() {
+        true => command.run(context).await,
+        false => run_line(&short_ids.expand(context).await?, context).await,
+    };
+    launch.run(console, async |context| match run(context).await.map(|ended| ended.status) {
         Err(error) if is_overview => Err(welcome(error, &context.settings.target)),
         // `doctor` includes this warning in its report.
         Ok(status) if !is_doctor => {
@@ -121,6 +138,12 @@ fn execute(cli: Cli, env: Env, console: &mut Console, argv: &[OsString], clock: 
         }
         result => result,
     })
+}
+
+/// Parses a command line and runs it on the database.
+async fn run_line(argv: &[impl Into<OsString> + Clone], context: &mut Context<'_>) -> Result<Conclusion> {
+    let cli = Cli::try_parse_from(argv.to_vec()).map_err(|error| help::explain(&Cli::whole(), &error))?;
+    Box::pin(cli.command.unwrap_or(Command::Overview(Overview::default())).run(context)).await
 }
 
 /// Adds first-run hints if no database was specified and the default one is unavailable.
@@ -179,6 +202,7 @@ fn answer(error: clap::Error, argv: &[OsString], env: &Env, streams: Streams) ->
         wide: false,
         exact: false,
         width: None,
+        height: None,
         absolute: false,
         colour: false,
         local: false,
@@ -226,6 +250,7 @@ fn layout(globals: &Globals, env: &Env, streams: &Streams, now: Instant) -> Layo
         wide: output.wide,
         exact: output.exact,
         width: streams.stdout_columns.filter(|_| !output.wide),
+        height: streams.stdout_rows,
         // Choosing a time zone implies absolute times.
         absolute: output.wide || output.utc || output.local,
         colour: colour(output.no_color, env, streams.stdout_is_terminal),

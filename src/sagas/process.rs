@@ -1,4 +1,4 @@
-//! Runs a configured command without a shell and with a time limit. Any processes that it starts end with it.
+//! Runs a configured command without a shell and with a timeout. Any processes that it starts end with it.
 //!
 //! The caller interprets the outcome.
 
@@ -111,7 +111,7 @@ struct CapturedOutput {
     more: bool,
 }
 
-/// Reads the first bytes and discards the rest, so that a full pipe never blocks the program.
+/// Reads the first bytes and discards the rest, so that a full pipe never blocks whizbang.
 async fn read_beginning(pipe: Option<impl AsyncRead + Unpin>, most: u64) -> CapturedOutput {
     let mut beginning = CapturedOutput::default();
     if let Some(mut pipe) = pipe {

@@ -55,7 +55,7 @@ pub struct Settings {
     pub reason: Option<Sourced<String>>,
     /// From `WHIZBANG_TICKET`. `--ticket` overrides it.
     pub ticket: Option<Sourced<String>>,
-    /// How long row images are kept in the record of operations.
+    /// How long row images are kept in the audit log of operations.
     pub retention_items: FileSetting<Option<Sourced<Duration>>>,
     /// Keys whose values are redacted besides the built-in ones.
     pub redact_keys: FileSetting<Sourced<Vec<String>>>,

@@ -36,7 +36,7 @@
 //! | `inbox_rows` | messages with their work state, and `state_missing`; `inbox_states` has only the state |
 //! | `stateful_inbox`, `stateless_inbox` | the two kinds of `inbox_rows` in a split inbox, where plans need them apart |
 //! | `outbox_part`, `dead_letters_part` | those of the table up to the statement's cut, if it has one (`service/parts.rs`) |
-//! | `recorded_items`, `recorded_operations` | our own record, or no rows before `migrate run` |
+//! | `recorded_items`, `recorded_operations` | the audit log, or no rows before `migrate run` |
 //! | `work` | the state of all three tables |
 //! | `events` | stored events with their bodies; `event_rows` does not look for the bodies |
 //! | `any_dead_letters` | the dead letters, or no rows if the service keeps none |

@@ -61,6 +61,7 @@ impl Console {
             stdin_is_terminal: false,
             stdout_is_terminal: false,
             stdout_columns: None,
+            stdout_rows: None,
             stderr_is_terminal: false,
             stderr_columns: None,
         };
@@ -150,7 +151,7 @@ impl Console {
         out.write_all(text.as_bytes()).and_then(|()| out.flush()).map_err(output_failure)
     }
 
-    /// Prints styled text without escaping it. Use this only for the program's own text.
+    /// Prints styled text without escaping it. Use this only for whizbang's own text.
     pub fn print_styled(&mut self, text: &str) -> Result<()> {
         if let Some(transcript) = &mut self.transcript {
             transcript.text.push_str(text);
@@ -177,6 +178,12 @@ impl Console {
             transcript.remarks.push((remark, text.to_owned()));
         } else if remark == Remark::Warning {
             self.line(AnsiColor::Yellow.on_default().bold(), "warning: ", text);
+        } else if !self.quiet && remark == Remark::Suggestion {
+            // A command that doesn't fit beside its label is indented below it.
+            let lines = wrap(text, self.stderr_columns.unwrap_or(usize::MAX));
+            for (index, line) in lines.iter().enumerate() {
+                self.write_line(&format!("{}{}", if index == 0 { "" } else { "  " }, escape_terminal(line)));
+            }
         } else if !self.quiet {
             self.line(Style::new(), "", text);
         }
@@ -208,12 +215,13 @@ impl Console {
         let room = self.stderr_columns.map_or(usize::MAX, |columns| columns.saturating_sub(indent));
         let lines = wrap(words, room).join(&format!("\n{:indent$}", ""));
         let begin = " ".repeat(text.len() - words.len());
-        let (err, colour) = (&mut self.stderr, self.colour_notes && !label.is_empty());
+        let style = if self.colour_notes && !label.is_empty() { style } else { Style::new() };
+        self.write_line(&format!("{style}{label}{style:#}{begin}{lines}"));
+    }
+
+    fn write_line(&mut self, line: &str) {
         // There is nowhere to report a failure to write to standard error.
-        let _ = self.progress_bar.suspend(|| match colour {
-            true => writeln!(err, "{style}{label}{style:#}{begin}{lines}"),
-            false => writeln!(err, "{label}{begin}{lines}"),
-        });
+        let _ = self.progress_bar.suspend(|| writeln!(self.stderr, "{line}"));
     }
 
     /// Standard input as a stream, because it may not fit in memory.

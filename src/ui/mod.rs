@@ -14,7 +14,7 @@ pub use console::{Console, is_closed_pipe, output_failure};
 pub use destination::Destination;
 pub use editor::Draft;
 pub use progress::Progress;
-pub use prompt::{confirm, declined, go_on, is_declined, type_to_confirm};
+pub use prompt::{ask, confirm, declined, is_declined, type_to_confirm, wait_for_enter};
 pub use screen::{Key, Line, Screen};
 pub use streams::Streams;
 pub use transcript::{Remark, Transcript};

@@ -33,12 +33,22 @@ pub fn type_to_confirm(question: &str, word: &str) -> Result<bool> {
     Ok(typed == word)
 }
 
+/// Asks for a line of text. An empty answer gives `default`, or the empty string.
+pub fn ask(question: &str, default: Option<&str>) -> Result<String> {
+    let input = Input::<String>::new().with_prompt(question).allow_empty(true);
+    let input = match default {
+        Some(default) => input.default(default.to_owned()),
+        None => input,
+    };
+    input.interact_text().map_err(unanswered)
+}
+
 /// Waits for Enter (true) or `q` (false), then erases the question.
-pub fn go_on(question: &str) -> Result<bool> {
+pub fn wait_for_enter(question: &str) -> Result<bool> {
     let terminal = Term::stderr();
     let answer = || {
         terminal.write_str(question)?;
-        let goes_on = loop {
+        let continues = loop {
             match terminal.read_key_raw()? {
                 Key::Enter => break true,
                 Key::Char('q' | 'Q') | Key::Escape => break false,
@@ -47,7 +57,7 @@ pub fn go_on(question: &str) -> Result<bool> {
             }
         };
         terminal.clear_line()?;
-        Ok(goes_on)
+        Ok(continues)
     };
     answer().map_err(|error| unanswered(dialoguer::Error::IO(error)))
 }

@@ -13,6 +13,7 @@ pub struct Streams {
     pub stdin_is_terminal: bool,
     pub stdout_is_terminal: bool,
     pub stdout_columns: Option<usize>,
+    pub stdout_rows: Option<usize>,
     pub stderr_is_terminal: bool,
     pub stderr_columns: Option<usize>,
 }
@@ -26,6 +27,7 @@ impl Streams {
             stdin_is_terminal: io::stdin().is_terminal(),
             stdout_is_terminal: io::stdout().is_terminal(),
             stdout_columns: terminal_size_of(io::stdout()).map(|(width, _)| width.0.into()),
+            stdout_rows: terminal_size_of(io::stdout()).map(|(_, height)| height.0.into()),
             stderr_is_terminal: io::stderr().is_terminal(),
             stderr_columns: terminal_size_of(io::stderr()).map(|(width, _)| width.0.into()),
         }

@@ -22,7 +22,7 @@ impl<W: Write> Visible<W> {
         &mut self.out
     }
 
-    /// Writes the program's own styled text without escaping it.
+    /// Writes whizbang's own styled text without escaping it.
     pub(super) fn write_styled(&mut self, text: &str) -> io::Result<()> {
         self.flush()?;
         self.out.write_all(text.as_bytes())?;

@@ -7,10 +7,14 @@ use super::cell::Cell;
 /// One field of a report. It is a key in machine formats and a column in a table.
 #[derive(Clone, Copy, Debug)]
 pub struct Column {
-    /// Name in JSON, csv and `--columns`; the table's heading is the same in upper case.
+    /// Name in JSON, csv and `--columns`.
     pub key: &'static str,
     /// What the field means, with its unit.
     pub doc: &'static str,
+    /// The label in tables, if the key doesn't make a good one. In a record, an empty label makes a headline.
+    label: Option<&'static str>,
+    /// Comes first in a record, because it answers the reader's question.
+    pub lead: bool,
     /// Shown in a table only with `--wide` or when named in `--columns`.
     pub wide: bool,
     pub right: bool,
@@ -41,6 +45,8 @@ impl Column {
         Self {
             key,
             doc,
+            label: None,
+            lead: false,
             wide: false,
             right: false,
             whole: false,
@@ -80,6 +86,42 @@ impl Column {
     /// The column `service`, there only when a read covers several services.
     pub const fn service() -> Self {
         Self { per_service: true, ..Self::new("service", "schema of the service the row belongs to") }
+    }
+
+    #[must_use]
+    pub const fn labelled(self, label: &'static str) -> Self {
+        Self { label: Some(label), ..self }
+    }
+
+    #[must_use]
+    pub const fn lead(self) -> Self {
+        Self { lead: true, ..self }
+    }
+
+    /// Makes the text the first line of a record, without a label.
+    #[must_use]
+    pub const fn headline(self) -> Self {
+        self.lead().labelled("")
+    }
+
+    /// The label in a record: `Stream ID` for `stream_id`.
+    pub(super) fn label(&self) -> String {
+        if let Some(label) = self.label {
+            return label.to_owned();
+        }
+        let word = |word| match word {
+            "id" | "pid" | "url" | "os" | "sql" => str::to_uppercase(word),
+            "ids" => "IDs".to_owned(),
+            _ => word.to_owned(),
+        };
+        let words = self.key.split('_').map(word).collect::<Vec<_>>().join(" ");
+        let (first, rest) = words.split_at(1);
+        first.to_uppercase() + rest
+    }
+
+    /// The heading in a list. It is the key by default, so that people can tell what `--columns` takes.
+    pub(super) fn heading(&self) -> String {
+        self.label.unwrap_or(self.key).to_uppercase()
     }
 
     #[must_use]

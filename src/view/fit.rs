@@ -86,11 +86,11 @@ pub fn wrap(text: &str, width: usize) -> Vec<String> {
 fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for next in text.split(' ') {
-        let goes_on = |word: &&mut String| match word.trim_start_matches('(').strip_prefix('`') {
+        let continues = |word: &&mut String| match word.trim_start_matches('(').strip_prefix('`') {
             Some(code) => !code.contains('`'),
             None => word.starts_with("--") && !word.contains(' ') && next.starts_with('\''),
         };
-        match words.last_mut().filter(goes_on) {
+        match words.last_mut().filter(continues) {
             Some(word) => *word = format!("{word} {next}"),
             None => words.push(next.to_owned()),
         }

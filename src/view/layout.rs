@@ -35,6 +35,8 @@ pub struct Layout {
     pub exact: bool,
     /// The width that tables must fit. `None` without a terminal, or with `--wide`.
     pub width: Option<usize>,
+    /// The number of lines of the terminal, if there is one.
+    pub height: Option<usize>,
     /// Show absolute times in tables.
     pub absolute: bool,
     pub colour: bool,

@@ -102,7 +102,7 @@ impl<'r> Lane<'r> {
     }
 
     fn width(&self) -> usize {
-        self.texts.iter().map(|text| text.width()).fold(self.column.key.width(), usize::max)
+        self.texts.iter().map(|text| text.width()).fold(self.column.heading().width(), usize::max)
     }
 
     fn width_request(&self, layout: &Layout) -> WidthRequest {
@@ -112,7 +112,12 @@ impl<'r> Lane<'r> {
         let stays = layout.columns.is_some() || (copied && self.column.need == Need::Most);
         WidthRequest {
             width: self.width(),
-            least: self.texts.iter().zip(&self.cells).map(needs).fold(self.column.key.width(), usize::max),
+            least: self
+                .texts
+                .iter()
+                .zip(&self.cells)
+                .map(needs)
+                .fold(self.column.heading().width(), usize::max),
             need: if stays { Need::Always } else { self.column.need },
         }
     }
@@ -141,7 +146,7 @@ fn advice(
     rows: &[Vec<Cell>],
     layout: &Layout,
 ) -> io::Result<()> {
-    let last = columns.last().map(|column| column.key);
+    let last = columns.iter().rfind(|column| !column.wide).map(|column| column.key);
     let lanes = lanes(columns, visible, rows, &Layout { wide: true, ..layout.clone() });
     let (lanes_below, mut lanes): (Vec<_>, Vec<_>) =
         lanes.into_iter().partition(|lane| Some(lane.column.key) == last);
@@ -220,7 +225,7 @@ fn draw(
     let mut table = Table::new();
     table.load_style(TableStyle::new()).enforce_styling().style_text_only();
     if headed {
-        table.set_header(lanes.iter().map(|lane| lane.column.key.to_uppercase()));
+        table.set_header(lanes.iter().map(|lane| lane.column.heading()));
     }
     for row in 0..rows {
         table.add_row(lanes.iter().map(|lane| {
@@ -307,13 +312,19 @@ fn record(
     layout: &Layout,
 ) -> io::Result<()> {
     let is_rows = |index: &&usize| matches!(row[**index], Cell::Rows(_));
-    let scalars: Vec<_> =
+    let mut scalars: Vec<_> =
         visible.iter().filter(|index| !is_rows(index) && !is_nothing(&row[**index])).collect();
-    let width = scalars.iter().map(|&&index| columns[index].key.len()).max().unwrap_or(0);
-    let room = layout.width.map_or(usize::MAX, |terminal| terminal.saturating_sub(width + 2));
+    scalars.sort_by_key(|&&index| !columns[index].lead);
+    let width = scalars.iter().map(|&&index| columns[index].label().len()).max().unwrap_or(0);
+    let room_after = |indent| layout.width.map_or(usize::MAX, |terminal| terminal.saturating_sub(indent));
+    let room = room_after(width + 2);
     for &&index in &scalars {
-        let key = columns[index].key;
+        let key = &columns[index].label();
         match &row[index] {
+            cell if key.is_empty() => {
+                let lines = wrap(&one_line(&columns[index], cell, layout), room_after(0));
+                writeln!(out, "{}{}", lines.join("\n"), if scalars.len() > 1 { "\n" } else { "" })?;
+            }
             Cell::Json(value) => {
                 writeln!(out, "{key}:")?;
                 let text = serde_json::to_string_pretty(value).unwrap_or_default();
@@ -351,11 +362,16 @@ fn record(
     }
     for &index in visible.iter().filter(is_rows) {
         if let Cell::Rows(Rows { columns: nested, rows }) = &row[index] {
-            writeln!(out, "\n{}{}", columns[index].key, if rows.is_empty() { ": none" } else { ":" })?;
+            writeln!(out, "\n{}{}", columns[index].label(), if rows.is_empty() { ": none" } else { ":" })?;
             if nested.len() == 1 {
                 // A heading would only repeat the line above.
-                for row in rows {
-                    writeln!(out, "{}", one_line(&nested[0], &row[0], layout))?;
+                for text in rows.iter().map(|row| one_line(&nested[0], &row[0], layout)) {
+                    if text.starts_with(program()) {
+                        // Never wrap a command, so that it can be copied.
+                        writeln!(out, "    {text}")?;
+                    } else {
+                        writeln!(out, "  {}", wrap(&text, room_after(2)).join("\n  "))?;
+                    }
                 }
             } else if !rows.is_empty() {
                 let shown: Vec<usize> =
@@ -459,6 +475,7 @@ mod tests {
             wide: false,
             exact: false,
             width,
+            height: None,
             absolute: false,
             colour,
             local: false,

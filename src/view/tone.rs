@@ -25,7 +25,7 @@ impl Tone {
             Cell::Text(word) => Self::of_word(word),
             Cell::WordAt(word) => Self::of_word(word.word),
             Cell::Flag(true) if column.key == "stalled" => Some(Self::Act),
-            // Something that is never due needs a person to act.
+            // Something that is never due needs an operator to act.
             Cell::Time(Instant::Infinity) if column.ahead => Some(Self::Act),
             _ => None,
         }

@@ -12,7 +12,7 @@ use crate::support::screens::Screens;
 
 on_every_era!(a_reservation_starts_only_after_approval);
 
-/// A database in which holding more than two dead letters needs a second person, with `letters` of them.
+/// A database in which holding more than two dead letters needs approval, with `letters` of them.
 struct GuardedDatabase {
     db: TestDatabase,
     /// Two operators who may approve as well: role and URL.

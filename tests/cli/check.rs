@@ -256,7 +256,7 @@ async fn each_check_counts_what_it_is_about(db: TestDatabase) {
         assert_eq!(shown.stdout.lines().count().to_string(), count.to_string(), "{command}");
     }
     assert_eq!(ask(&db, &["poison", "--min-attempts", "11"]).value("poison"), Some(0.0));
-    // Worst first, and each that is not OK ends with a command that the program takes.
+    // Worst first, and each that is not OK ends with a command that whizbang takes.
     assert!(answer.long[0].starts_with("oldest CRITICAL: "), "{answer:#?}");
     for line in answer.long.iter().chain([&answer.first]).filter(|line| !line.contains(" OK: ")) {
         let command = &line[line.rfind(": whizbang ").unwrap_or_else(|| panic!("{line}")) + 2..];

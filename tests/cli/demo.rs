@@ -21,7 +21,7 @@ impl Demo {
         Self(tempfile::tempdir().unwrap())
     }
 
-    fn command(&self, args: &[&str]) -> Whizbang {
+    pub fn command(&self, args: &[&str]) -> Whizbang {
         Whizbang::without_database().env("WHIZBANG_DEMO_DIR", self.0.path()).args(args.iter().copied())
     }
 
@@ -317,7 +317,7 @@ fn every_step_of_the_tour_succeeds() {
     assert_eq!(demo.run(&promoted).expect_status(0).stdout.lines().count(), 1);
     // It ends with the replayed messages, which the worker has processed.
     let (_, end) = tour.stdout.split_once("$ whizbang demo work").unwrap();
-    assert!(end.contains("processed"), "{end}");
+    assert!(end.contains("Processed"), "{end}");
     let replays =
         demo.run(&["--profile", "demo", "audit", "list", "--action", "replay", "-o", "ids"]).expect_status(0);
     let last = replays.stdout.lines().next().unwrap();
@@ -325,7 +325,7 @@ fn every_step_of_the_tour_succeeds() {
     let report = demo.run(&show).expect_status(0).json();
     let outcomes = report["data"].as_array().unwrap();
     assert!(!outcomes.is_empty() && outcomes.iter().all(|row| row["outcome"] != "waiting"), "{report}");
-    let retried = end.lines().find_map(|line| line.strip_prefix("retried")).unwrap();
+    let retried = end.lines().find_map(|line| line.strip_prefix("Retried")).unwrap();
     assert_ne!(retried.trim(), "0", "{end}");
     assert!(tour.stderr.contains("canary: 0 of 2"), "{}", tour.stderr);
 }

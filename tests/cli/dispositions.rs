@@ -343,7 +343,8 @@ async fn a_dry_run_changes_and_records_nothing(db: TestDatabase) {
         let program = Whizbang::new(&db).args(["dlq", verb, &open, &given_up, "--reason", "r", "--dry-run"]);
         let output = program.run().expect_status(0);
         assert!(output.stderr.contains("--yes"), "{}", output.stderr);
-        assert_eq!(output.stderr.contains("--override-disposition"), verb != "give-up", "{}", output.stderr);
+        let text = output.stdout + &output.stderr;
+        assert_eq!(text.contains("--override-disposition"), verb != "give-up", "{text}");
     }
     assert_eq!(before, db.checksum_wh_tables().await);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);

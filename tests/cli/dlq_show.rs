@@ -70,10 +70,10 @@ async fn show_gives_all_incarnations_of_a_message_newest_first(db: TestDatabase)
     }
     let table = run(&db, &["dlq", "show", &message.to_string()]).expect_status(0).stdout;
     assert!(
-        table.contains("\nerror:\n  System.TimeoutException: the broker did not answer\n     at Shop"),
+        table.contains("\nError:\n  System.TimeoutException: the broker did not answer\n     at Shop"),
         "{table}"
     );
-    assert!(table.contains("\noperator_notes:\n  broker outage\n  see INC-7\n"), "{table}");
+    assert!(table.contains("\nNotes:\n  broker outage\n  see INC-7\n"), "{table}");
 }
 
 async fn show_names_what_the_recovery_policy_will_do(db: TestDatabase) {

@@ -106,7 +106,7 @@ async fn sigterm_stops_a_read_that_began_after_connecting() {
     let pipe = program.home().join("pipe");
     mkfifo(&pipe, Mode::S_IRWXU).unwrap();
     let running = program.spawn();
-    // This is more than a pipe holds, so the program is reading once it has been written.
+    // This is more than a pipe holds, so whizbang is reading once it has been written.
     let (written, wait) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         let mut writer = File::options().write(true).open(pipe).unwrap();

@@ -47,7 +47,7 @@ impl Shop {
         self.command(line).run()
     }
 
-    /// The tables of the services and the operations in the record.
+    /// The tables of the services and the operations in the audit log.
     async fn state(&self) -> Vec<String> {
         let operations = "SELECT coalesce(string_agg(o::text, ',' ORDER BY operation_id), '') FROM whizbang_operator.operations AS o";
         let mut state = Vec::new();

@@ -39,6 +39,7 @@ mod invariants;
 mod journey;
 mod judgement;
 mod large;
+mod less_typing;
 mod looks;
 mod manual;
 mod message_show;
@@ -78,6 +79,7 @@ mod stream_one;
 #[path = "../support/mod.rs"]
 mod support;
 mod sweep;
+mod to_do_list;
 mod trouble;
 mod undo;
 mod verbs;

@@ -1,5 +1,5 @@
-//! The manual, which is README.md and `docs/`, against the program: every command and every exit code is in it, every link leads
-//! somewhere, and every example is what the program prints on a terminal of 100 columns. `WHIZBANG_BLESS=1 cargo test --test cli
+//! The manual, which is README.md and `docs/`, against whizbang: every command and every exit code is in it, every link leads
+//! somewhere, and every example is what whizbang prints on a terminal of 100 columns. `WHIZBANG_BLESS=1 cargo test --test cli
 //! manual` writes the examples and the picture anew.
 
 use std::collections::HashMap;

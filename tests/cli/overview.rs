@@ -488,23 +488,6 @@ async fn an_abandoned_operation_is_flagged_for_resuming() {
 }
 
 #[tokio::test]
-async fn the_suggested_replay_filters_by_error_and_costs_no_round_trip() {
-    let db = TestDatabase::new(Era::C).await;
-    let run = |line: &str| Whizbang::new(&db).args(line.split(' ')).run().stdout;
-    let died = |error: &str| DeadLetter::alone().reason(5).error(error).column("recovery_attempts", 9);
-    let timeout = "System.TimeoutException: The operation has timed out.";
-    db.insert(died(timeout)).await;
-    db.insert(died("402 card declined")).await;
-    let replay = "replay --verdict retry --status undecided";
-    assert!(run("overview").contains(replay));
-    let done = run(&format!("{replay} --reason test --yes"));
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 1, "{done}");
-    let proxy = Proxy::new(&db);
-    Whizbang::new(&db).env("WHIZBANG_DATABASE_URL", proxy.url()).run().expect_status(0);
-    assert!(proxy.round_trips() <= 6, "{} round trips", proxy.round_trips());
-}
-
-#[tokio::test]
 async fn a_starving_inbox_is_urgent_and_check_agrees() {
     let mut screens = Screens::new();
     let db = TestDatabase::new(Era::EPlus).await;

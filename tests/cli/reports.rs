@@ -38,7 +38,7 @@ const NO_REPORT: [&str; 12] = [
 /// Arguments with which each command has something to say. STREAM waits behind ROW, an outbox row; LEASED is an inbox
 /// row, PARKED one that is parked; DEAD, HELD and EDITED are dead letters, OTHER one with another body; OPERATION is a change that was made; FINDING is about LEASED;
 /// FILE an export, BOOK a runbook; FIRST, SECOND and
-/// THIRD are planned; AWAITS needs a second person; PURGED is a purge; SETTLED is done, and nothing of it is left; SAGA is stuck.
+/// THIRD are planned; AWAITS needs approval; PURGED is a purge; SETTLED is done, and nothing of it is left; SAGA is stuck.
 const ARGUMENTS: &[(&str, &str)] = &[
     ("overview", ""),
     ("report", "--amount total"),

@@ -72,7 +72,7 @@ pub async fn until_it_waits(db: &TestDatabase) {
     until(db, "count(*) FILTER (WHERE wait_event_type = 'Lock') = 1").await;
 }
 
-/// Waits until the program has no open transaction, which shows that abandoned work was stopped on the server.
+/// Waits until whizbang has no open transaction, which shows that abandoned work was stopped on the server.
 async fn until_it_is_gone(db: &TestDatabase) {
     until(db, "count(xact_start) = 0").await;
 }

@@ -96,7 +96,7 @@ async fn there_and_back_with(db: &TestDatabase, args: &[&str], input: &str) {
     let before = db.checksum_wh_tables().await;
     let changed = program(db, args).stdin(input).run().expect_status(0);
     assert_ne!(db.checksum_wh_tables().await, before, "{args:?} changed nothing");
-    program(db, &changed.way_back()).run().expect_status(0);
+    program(db, &changed.undo_command()).run().expect_status(0);
     assert_eq!(db.checksum_wh_tables().await, before, "{args:?}");
     // A second undo skips everything, even with the flags that the first one needed.
     let operation = changed.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
@@ -230,7 +230,7 @@ async fn an_undone_sweep_leaves_every_table_as_it_was(db: TestDatabase) {
         let letter =
             || table.dead_letter().at("-1h").column("retried_on_generations", json!(["0.9", "a,\"b"]));
         db.insert(letter().column("next_recovery_at", time("3h"))).await;
-        // From era E on that is no longer swept: its message was put back.
+        // From era E on that is no longer swept: its message was requeued.
         let began = i32::from(db.era() < Era::E);
         db.insert(letter().status(began).column("operator_notes", "look")).await;
     }
@@ -573,7 +573,7 @@ async fn undo_stops_at_a_change_that_cannot_be_undone(db: TestDatabase) {
     change(&db, &["park", &row]);
     let purge = program(&db, &["dlq", "purge", "--older-than", "90d"]).run().expect_status(0);
     let operation = purge.json()["summary"]["operation_id"].as_str().unwrap().to_owned();
-    assert_eq!(purge.way_back(), ["dlq", "restore", &operation]);
+    assert_eq!(purge.undo_command(), ["dlq", "restore", &operation]);
     let before = db.checksum_wh_tables().await;
     let refused = program(&db, &["undo"]).run().expect_status(6);
     screens.add_text("stderr", &refused.stderr);

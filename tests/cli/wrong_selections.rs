@@ -57,8 +57,8 @@ async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
     db.insert(DeadLetter::outbox().error("other")).await;
     for value in ["-1 left", "a\tb", "c\nd's \\ é", "e --reason f"] {
         let id = db.insert(DeadLetter::outbox().error(&format!("failed: {value}"))).await;
-        let groups = Whizbang::new(&db).args(["dlq", "groups", &format!("--error-contains={value}")]).run();
-        let suggested = groups.stderr.lines().find_map(|line| line.split_once("whizbang dlq list "));
+        let groups = Whizbang::new(&db).args(["dlq", "list", &format!("--error-contains={value}")]).run();
+        let suggested = groups.stderr.lines().find_map(|line| line.split_once("whizbang dlq groups "));
         let (_, flags) = suggested.unwrap_or_else(|| panic!("{groups:?}"));
         let script = format!("exec \"$0\" dlq list -o ids {flags}");
         let pasted = Whizbang::new(&db).through(["bash", "-c", &script]).run().expect_status(0);

@@ -249,7 +249,7 @@ fn work_tables_are_read_only_through_their_shapes() {
     assert_eq!(naming, ON_THE_REAL_WORK_TABLES);
 }
 
-/// A statement of `service/` may join our record, because rows and their images never leave the database. Only the
+/// A statement of `service/` may join the audit log, because rows and their images never leave the database. Only the
 /// reservation writes to it, in the statement that reads what it reserves.
 #[test]
 fn our_record_is_written_from_its_own_layer() {

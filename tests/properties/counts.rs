@@ -69,11 +69,21 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
         let letter = letter.at(any(&mut runner, select(vec!["-1h", "-3days"])));
         db.insert(letter.column("recovered_at", (status == 3).then_some("now"))).await;
     }
+    let count = |status| {
+        run(&db, &["dlq", "list", "--limit", "1000", "--status", status], &[])["page"]["count"].clone()
+    };
+    let overview = &run(&db, &["overview"], &[])["data"][0];
+    let need = overview["needs"].as_array().unwrap().iter().find(|need| need["check"] == "dead-letters");
+    for (line, status) in [(need.unwrap(), "needs-decision"), (&overview["on_hold"][0], "held-by-operator")] {
+        assert!(line["command"].as_str().unwrap().contains(status), "{line}");
+        assert_eq!(line["text"].as_str().unwrap().split(' ').next().unwrap(), count(status).to_string());
+    }
     let flags = [
         "--table outbox",
         "--table inbox",
         "--status undecided",
         "--status held",
+        "--status needs-decision",
         "--generation build-1",
         "--error-contains too",
         "--error-contains disk",

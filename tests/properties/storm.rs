@@ -203,7 +203,7 @@ fn operate(db: &TestDatabase, messages: &[Uuid], end: Instant) -> Vec<Report> {
         if !output.stdout.is_empty() {
             let summary = output.json()["summary"].clone();
             let operation = summary["operation_id"].as_str().unwrap().parse().unwrap();
-            // An item that was handed to the service is pending in the report, and done in the record.
+            // An item that was handed to the service is pending in the report, and done in the audit log.
             let count = |name: &str| summary[name].as_i64().unwrap();
             reports.push((operation, count("done") + count("pending")));
         }

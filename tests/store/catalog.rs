@@ -82,7 +82,7 @@ async fn capabilities(db: &TestDatabase) -> BTreeSet<String> {
     names.into_iter().collect()
 }
 
-/// What the program finds in a database.
+/// What whizbang finds in a database.
 pub async fn probed(db: &TestDatabase) -> Capabilities {
     store(&db.url()).read(async |tx| Ok(tx.capabilities().clone())).await.unwrap()
 }

@@ -47,7 +47,7 @@ async fn fill(db: &TestDatabase) {
     .await;
 }
 
-/// The plan of a statement as the program runs it: unnamed, planned with its values.
+/// The plan of a statement as whizbang runs it: unnamed, planned with its values.
 async fn plan(db: &TestDatabase, query: Query, arguments: PgArguments) -> String {
     explain(db, &query.sql_for(&probed(db).await, None), arguments).await
 }
@@ -78,7 +78,7 @@ fn first_page() -> PgArguments {
 }
 
 /// Parameters of a filter that only asks for `least` attempts. The second to last is "must have failed" for work rows,
-/// or the generations for dead letters. The last holds the program's verdicts.
+/// or the generations for dead letters. The last holds whizbang's verdicts.
 fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     let mut arguments = PgArguments::default();
     arguments.add(None::<Vec<i32>>).unwrap();

@@ -1,4 +1,4 @@
-//! Runs the program as a subprocess, isolated from this machine's environment.
+//! Runs whizbang as a subprocess, isolated from this machine's environment.
 
 use std::ffi::OsString;
 use std::io::{Read, Write};
@@ -89,12 +89,12 @@ impl Whizbang {
         self
     }
 
-    /// Sets the program's clock (RFC 3339).
+    /// Sets whizbang's clock (RFC 3339).
     pub fn now(self, time: &str) -> Self {
         self.env("WHIZBANG_NOW", time)
     }
 
-    /// Starts the program through a wrapper such as `nohup`.
+    /// Starts whizbang through a wrapper such as `nohup`.
     pub fn through<const N: usize>(mut self, words: [&str; N]) -> Self {
         self.through = words.map(OsString::from).into();
         self
@@ -147,6 +147,10 @@ impl Whizbang {
 
     /// Starts it with standard input, output and error on a terminal of 100 columns.
     pub fn spawn_on_terminal(&self) -> Terminal {
+        self.spawn_on_terminal_of(40, 100)
+    }
+
+    pub fn spawn_on_terminal_of(&self, rows: u16, columns: u16) -> Terminal {
         let program = PathBuf::from(env!("CARGO_BIN_EXE_whizbang"));
         // The terminal becomes the controlling one, as a password prompt opens /dev/tty.
         let setsid = Path::new("/usr/bin/setsid");
@@ -156,7 +160,7 @@ impl Whizbang {
             self.command(&program, &[])
         };
         command.env("TERM", "xterm-256color");
-        Terminal::spawn(command, self.quoted_args())
+        Terminal::spawn(command, self.quoted_args(), (rows, columns))
     }
 
     fn command(&self, program: &Path, before: &[OsString]) -> Command {
@@ -206,7 +210,7 @@ impl Output {
 
     /// The words of the printed undo command, without the reason.
     #[track_caller]
-    pub fn way_back(&self) -> Vec<&str> {
+    pub fn undo_command(&self) -> Vec<&str> {
         let line = self.stderr.lines().find_map(|line| line.strip_prefix("undo:   whizbang "));
         let line = line.unwrap_or_else(|| panic!("no way back in {}", self.stderr));
         line.strip_suffix(" --reason '..'").expect("a reason to be filled in").split(' ').collect()

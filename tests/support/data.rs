@@ -25,7 +25,7 @@ impl WorkTable {
     /// All three, in lock order.
     pub const ALL: [Self; 3] = [Self::Outbox, Self::Inbox, Self::Perspective];
 
-    /// The tables whose dead letters this program puts back itself. From era E on, the service does that for the inbox.
+    /// The tables whose dead letters this program requeues itself. From era E on, the service does that for the inbox.
     pub fn replayed(era: Era) -> impl Iterator<Item = Self> {
         Self::ALL.into_iter().filter(move |&table| table != Self::Inbox || era < Era::E)
     }

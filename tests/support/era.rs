@@ -20,7 +20,7 @@ pub enum Era {
 }
 
 impl Era {
-    /// The recovery_status of a dead letter whose message was put back. From era E on, it is not marked as recovered
+    /// The recovery_status of a dead letter whose message was requeued. From era E on, it is not marked as recovered
     /// until the message is processed.
     pub fn status_once_back(self) -> i32 {
         if self >= Self::E { 1 } else { 3 }

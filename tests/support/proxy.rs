@@ -206,12 +206,12 @@ fn forward(
         while state.lock().unwrap().frozen {
             thread::sleep(Duration::from_millis(2));
         }
-        let go_on = note(&mut state.lock().unwrap(), &buffer[..length]);
+        let wait_for_enter = note(&mut state.lock().unwrap(), &buffer[..length]);
         let (mut answer, mut ready) = (&buffer[..length], &[][..]);
         if state.lock().unwrap().ready_late && answer.len() > READY && answer[length - READY] == b'Z' {
             (answer, ready) = answer.split_at(length - READY);
         }
-        if !go_on || to.write_all(answer).is_err() {
+        if !wait_for_enter || to.write_all(answer).is_err() {
             break;
         }
         if !ready.is_empty() {

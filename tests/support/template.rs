@@ -47,7 +47,7 @@ pub async fn ensure(cluster: &Cluster, maintenance: &mut PgConnection, era: Era)
 
 /// Returns the name of a copy of `schema` in which the operator has the printed grants.
 ///
-/// The server outlives a rebuild of the program. So each test process prints the grants, and their digest is part of the
+/// The server outlives a rebuild of whizbang. So each test process prints the grants, and their digest is part of the
 /// name.
 async fn with_grants(cluster: &Cluster, maintenance: &mut PgConnection, schema: &str) -> String {
     let building = format!("{schema}_granting");

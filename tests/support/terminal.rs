@@ -33,8 +33,8 @@ struct Screen {
 }
 
 impl Terminal {
-    pub(super) fn spawn(mut command: Command, args: String) -> Self {
-        let size = Winsize { ws_row: 40, ws_col: 100, ws_xpixel: 0, ws_ypixel: 0 };
+    pub(super) fn spawn(mut command: Command, args: String, (rows, columns): (u16, u16)) -> Self {
+        let size = Winsize { ws_row: rows, ws_col: columns, ws_xpixel: 0, ws_ypixel: 0 };
         let pair = openpty(Some(&size), None).unwrap();
         let name = ttyname(&pair.slave).unwrap();
         command
@@ -69,7 +69,7 @@ impl Terminal {
         kill(Pid::from_raw(i32::try_from(self.child.id()).unwrap()), signal).unwrap();
     }
 
-    /// Resizes the terminal and notifies the program.
+    /// Resizes the terminal and notifies whizbang.
     pub fn resize(&self, rows: u16, columns: u16) {
         let (rows, columns) = (rows.to_string(), columns.to_string());
         let mut stty = Command::new("stty");
@@ -110,7 +110,7 @@ impl Terminal {
         self.send(&format!("{line}\r"));
     }
 
-    /// Waits for the program's end. `stdout` is the whole transcript, with `\r\n` as `\n`; `stderr` is empty.
+    /// Waits for whizbang's end. `stdout` is the whole transcript, with `\r\n` as `\n`; `stderr` is empty.
     #[track_caller]
     pub fn finish(mut self) -> Output {
         let end = Instant::now() + LIMIT;
@@ -149,7 +149,7 @@ fn talks_with_a_program_that_asks() {
         "-c",
         "test -t 0 && test -t 1 && test -t 2 && printf 'name? ' && read name && echo \"<$name>\"; exit 3",
     ]);
-    let mut terminal = Terminal::spawn(command, String::new());
+    let mut terminal = Terminal::spawn(command, String::new(), (24, 80));
     terminal.expect("name? ");
     terminal.send_line("ada");
     terminal.expect("<ada>");

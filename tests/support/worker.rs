@@ -65,7 +65,7 @@ impl Worker {
         self.0.claim(known(table)).await.unwrap()
     }
 
-    /// Reports a failure, which sets the Failed bit, stores the error and schedules another try.
+    /// Reports a failure, which sets the Failed bit, stores the error and schedules a retry.
     pub async fn fail(&mut self, table: WorkTable, id: Uuid, error: &str) {
         self.0.fail(known(table), id, 2, error).await.unwrap();
     }

@@ -27,10 +27,16 @@ use crate::store::record::bulk::{self, ResultGroup};
 use crate::ui::Console;
 use crate::view::{Format, Kind, Layout, Summary};
 
-/// A person sees up to this many items one by one, whether ids or a filter selected them.
+/// A person sees up to this many results one by one, whether ids or a filter selected them.
 pub(super) const FEW: usize = 10;
 
-/// Whether to list the items one by one.
+/// Whether a preview for people describes each item. That takes several lines for each.
+fn lists_items(assessment: &Assessment, wide: bool) -> bool {
+    let count = assessment.items.len();
+    count as u64 == assessment.members && count <= if wide { FEW } else { 2 }
+}
+
+/// Whether to list the items of a result one by one.
 ///
 /// Machine formats and `--columns` keep the shapes of version 0.1.0, which differ between ids (`named`) and filters.
 fn one_by_one(layout: &Layout, named: bool, items: usize) -> bool {
@@ -53,15 +59,6 @@ pub(super) fn check(layout: &Layout, named: bool, preview: bool) -> Result<()> {
     shown.map(drop)
 }
 
-/// Explains which items would be skipped. If all were judged, the wording matches the report after the change.
-fn skip_reasons(assessment: &Assessment) -> Vec<String> {
-    if assessment.items.len() as u64 != assessment.members {
-        return assessment.against().collect();
-    }
-    let ended = group_outcomes(&assessment.items, true);
-    ended.iter().filter(|ended| ended.result != ItemResult::Done.name()).map(reason).collect()
-}
-
 fn reason(ResultGroup { result, count, message, .. }: &ResultGroup) -> String {
     let message = message.as_ref().map(|message| format!(": {message}")).unwrap_or_default();
     format!("{count} {result}{message}")
@@ -75,7 +72,8 @@ fn warnings_of<'o>(outcomes: impl Iterator<Item = &'o Outcome>) -> Warnings {
 
 /// Describes the change before the prompt, with the same numbers as the prompt.
 pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessment) {
-    if assessment.items.len() <= FEW && assessment.items.len() as u64 == assessment.members {
+    let wide = console.layout().wide;
+    if lists_items(assessment, wide) {
         for item in &assessment.items {
             let line = format!("{}: {}", item.named, assessment.describe(item));
             match item.result {
@@ -87,10 +85,12 @@ pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessm
         warnings_of(done).lines().for_each(|line| console.warn(&line));
     } else {
         assessment.common().iter().for_each(|line| console.note(&format!("  {line}")));
-        skip_reasons(assessment).iter().for_each(|line| console.note(&format!("  {line}")));
-        assessment.warning_lines().iter().for_each(|line| console.warn(line));
+        assessment.warning_lines(wide).iter().for_each(|line| console.warn(line));
     }
     console.note(&assessment.numbers(action.past()));
+    if !lists_items(assessment, wide) {
+        assessment.skip_reasons(wide).iter().for_each(|line| console.note(&format!("  {line}")));
+    }
 }
 
 /// Whether a report tells what would happen, or what did.

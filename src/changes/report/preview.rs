@@ -4,7 +4,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::kinds::{PLAN, PlanRow};
-use super::{ItemReport, Stage, is_for_people, one_by_one, previewed, skip_reasons};
+use super::{ItemReport, Stage, is_for_people, lists_items, previewed};
 use crate::changes::assessment::Assessment;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
@@ -30,8 +30,11 @@ impl Preview<'_> {
     pub fn print(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let Assessment { members, judged, items, .. } = self.assessment;
         let layout = context.console.layout();
-        let all_seen = items.len() as u64 == *members;
-        if self.kept.is_none() && all_seen && one_by_one(layout, self.named, items.len()) {
+        let one_by_one = match is_for_people(layout) {
+            true => lists_items(self.assessment, layout.wide),
+            false => self.named && items.len() as u64 == *members,
+        };
+        if self.kept.is_none() && one_by_one {
             self.print_items(context)?;
         } else if is_for_people(layout) {
             self.print_summary(context)?;
@@ -64,9 +67,10 @@ impl Preview<'_> {
         let common = self.assessment.common();
         let text: String = common.iter().map(|line| format!("  {}\n", escape_terminal(line))).collect();
         context.console.print(&text)?;
-        self.assessment.warning_lines().iter().for_each(|line| context.console.warn(line));
+        let wide = context.console.layout().wide;
+        self.assessment.warning_lines(wide).iter().for_each(|line| context.console.warn(line));
         context.console.note(&self.totals());
-        skip_reasons(self.assessment).iter().for_each(|line| context.console.note(&format!("  {line}")));
+        self.assessment.skip_reasons(wide).iter().for_each(|line| context.console.note(&format!("  {line}")));
         Ok(())
     }
 

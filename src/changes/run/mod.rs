@@ -1,7 +1,7 @@
 //! One path for every change, of one message or of forty thousand: select, assess, approve, apply, report.
 //!
 //! A change that fits into one transaction gets one audit record. A larger one, or one that needs a plan because of a
-//! flag or a second person, is stored as an operation and applied in chunks. No lock is held during a prompt.
+//! flag or an approval, is stored as an operation and applied in chunks. No lock is held during a prompt.
 //!
 //! [`plan`](super::Verb::plan) sees an item at most twice, each time to answer a different question:
 //!

@@ -99,7 +99,7 @@ impl Change<'_> {
             assessment::resolve(tx, self.verb).await?;
             None
         };
-        let warnings = assessment.iter().flat_map(Assessment::warning_lines).collect();
+        let warnings = assessment.iter().flat_map(|assessment| assessment.warning_lines(true)).collect();
         tx.resolve_parameters(recorded::merge([
             self.verb.parameters(),
             json!(PlanOptions { reserve: self.bulk.reserve, warnings }),

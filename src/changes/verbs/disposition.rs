@@ -101,11 +101,11 @@ pub async fn find(
     Ok(planned)
 }
 
-/// Objects to deciding about a dead letter whose message was put back and still waits or runs. The service would run
+/// Objects to deciding about a dead letter whose message was requeued and still waits or runs. The service would run
 /// the message anyway, and would lose the link that it needs to mark the dead letter as recovered (facts §6.31).
 async fn object_to_linked(tx: &mut ReadTx<'_>, planned: &mut [Planned<ResolvedLetter>]) -> Result<()> {
     let ids: Vec<Uuid> = planned.iter().filter_map(dead_letter_id).collect();
-    let back = dead_letters::put_back_before(tx, &ids).await?;
+    let back = dead_letters::requeued_before(tx, &ids).await?;
     for item in planned {
         let Some(letter) = item.facts.as_ref().map(|found| &found.letter) else { continue };
         if back.get(&letter.dead_letter_id) == Some(&true) {

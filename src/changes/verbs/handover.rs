@@ -37,7 +37,7 @@ overrides! {
         break_at_most_once = "break-at-most-once",
         /// Include dead letters that may belong to another service
         assume_own = "assume-own",
-        /// Include messages that were put back before; they have probably run, and run again
+        /// Include messages that were requeued before; they have probably run, and run again
         again = "again",
         /// Include messages that would run after newer ones of their stream
         allow_out_of_order = "allow-out-of-order",
@@ -88,7 +88,7 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
     let (owners, unreadable) = owners(tx, planned).await?;
     let ids: Vec<Uuid> = letters(planned).map(|letter| letter.dead_letter_id).collect();
     let back = dead_letters::back_in_work(tx, &ids).await?;
-    let before = dead_letters::put_back_before(tx, &ids).await?;
+    let before = dead_letters::requeued_before(tx, &ids).await?;
     for item in planned {
         let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else { continue };
         let letter = &found.letter;
@@ -244,11 +244,9 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Ve
         PolicyStep::Recover { .. } => {
             let lost = match SourceTable::from_wh_name(&letter.source_table) {
                 Some(_) if rules.follows_message => "its position in the stream",
-                Some(SourceTable::Outbox) => {
-                    "scope, event flag, flags, envelope type, partition and stream position"
-                }
+                Some(SourceTable::Outbox) => "its tenant scope, its position in the stream and other columns",
                 Some(SourceTable::Inbox | SourceTable::Broker) => {
-                    "scope, event flag, flags, handler name, partition and stream position"
+                    "its tenant scope, its handler, its position in the stream and other columns"
                 }
                 Some(SourceTable::Perspective) => "partition and priority",
                 None => "an unknown part of the message",

@@ -359,7 +359,7 @@ impl Verb for Promoting {
             }
         }
         let letters: Vec<Uuid> = moved.letters.values().copied().collect();
-        promotion::mend_texts(tx, &letters).await?;
+        promotion::correct_texts(tx, &letters).await?;
         let left = self.settle(tx, &letters).await?;
         promotion::check(tx, &letters).await?;
         // A dry run is rolled back, so its dead letter ids would refer to nothing.

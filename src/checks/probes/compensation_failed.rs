@@ -21,8 +21,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let sagas = cache.sagas(tx).await?;
     let all = sagas.failed.len();
     let count = i64::try_from(all).unwrap_or(i64::MAX);
-    let message =
-        format!("{}{}", counted(count, "compensation failed", "compensations failed"), named(&sagas.failed));
+    let failed = counted(count, "compensation failed", "compensations failed");
+    let message = format!("{failed}{}", named(&sagas.failed));
     let command = match sagas.failed.first() {
         None => "saga list".to_owned(),
         Some(_) if all > 1 && sagas.listed == all => "saga list --standing compensation-failed".to_owned(),
@@ -32,9 +32,8 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         }
         Some(_) => "finding list --state open".to_owned(),
     };
-    let all = (count > 1).then_some("saga list --standing compensation-failed");
-    let reading = of_sagas(sagas, count, message.clone(), command);
-    Ok(if count == 0 { reading } else { reading.need(message, all) })
+    let reading = of_sagas(sagas, count, message, command);
+    Ok(if count == 0 { reading } else { reading.need(failed, None) })
 }
 
 /// `: checkout 17, checkout 18 and 5 more`.

@@ -10,7 +10,9 @@ use crate::store::service::dead_letter_totals;
 pub(in crate::checks) const PROBE: Probe = Probe {
     name: "dead-letters",
     measures: &[Measure::count("dead-letters", "0", "100")],
-    prefetch: |tx, options| vec![dead_letter_totals::ask(tx, options.new_within, options.deaths_by_hour)],
+    prefetch: |tx, options| {
+        vec![dead_letter_totals::ask(tx, options.new_within, options.dead_letters_by_hour)]
+    },
     run: |tx, cache| Box::pin(run(tx, cache)),
 };
 
@@ -26,13 +28,11 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
     let count = totals.undecided();
     let letters = counted(count, "undecided dead letter", "undecided dead letters");
     let reading = Reading::new([Value::count(count)], format!("{letters}{since}"), command);
-    // Dead letters that the service retries by itself need no attention.
-    let (coming_back, _) = totals.coming_back();
-    Ok(match count - coming_back {
+    Ok(match totals.needing_decision() {
         0 => reading,
         waiting => {
             let need = counted(waiting, "dead letter needs a decision", "dead letters need a decision");
-            reading.need(need, Some("dlq groups --status undecided"))
+            reading.need(need, Some("dlq groups --status needs-decision"))
         }
     })
 }

@@ -112,7 +112,7 @@ pub struct Reading {
 pub struct Need {
     /// `2 streams are stuck`.
     pub text: String,
-    /// Without the program's name.
+    /// Without whizbang's name.
     pub command: String,
     /// What to do, if the command alone doesn't say.
     pub remedy: Option<String>,

@@ -32,11 +32,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
         Some(age) => format!("the oldest waiting {table} row is {} old", exact(age)),
         None => format!("the oldest waiting {table} row is dated {since}"),
     };
-    let waited = now
-        .since(since)
-        .map_or_else(|| "for an unknown time".to_owned(), |age| format!("for {}", coarse(age)));
+    let waited = now.since(since).map_or_else(|| "for an unknown time".to_owned(), coarse);
     let place = if table == WorkTable::Perspective { "projection" } else { table.name() };
-    let need = format!("{place} messages have been waiting {waited}");
+    let need = format!("{place} messages have waited {waited}");
     let explain = format!("stream blocked --oldest --table {}", table.name());
     Ok(Reading::new([age], message, COMMAND).need(need, Some(&explain)))
 }

@@ -26,6 +26,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
         message = format!("{message}; {broken} in the last day, most recently by {actor}");
     }
     let command = match (found.first_waiting, found.last_broken) {
+        (Some(_), _) if found.waiting > 1 => "audit list --state awaiting-approval".to_owned(),
         (Some(waiting), _) => format!("operation show {waiting}"),
         (None, Some(broken)) => format!("audit show {broken}"),
         (None, None) => "operation list".to_owned(),

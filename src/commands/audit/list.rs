@@ -59,6 +59,9 @@ struct FilterFlags {
     /// Changes in this state
     #[arg(long = "state", value_name = "STATE", value_parser = ["awaiting-approval", "planned", "running", "settled", "refused", "failed", "cancelled"])]
     states: Vec<String>,
+    /// Include unattended runs that changed nothing, which tables otherwise leave out
+    #[arg(long)]
+    all: bool,
 }
 
 impl List {
@@ -69,6 +72,8 @@ impl List {
             Scope::Only | Scope::All => Vec::new(),
         };
         let actor = flags.actor.map(|glob| glob.parse()).transpose();
+        let is_specific = flags.target.is_some() || !flags.actions.is_empty() || !flags.states.is_empty();
+        let hides_idle = context.console.layout().is_for_people() && !flags.all && !is_specific;
         let filter = OperationFilter {
             services,
             since: bound("--since", flags.since)?,
@@ -78,10 +83,18 @@ impl List {
             target: flags.target,
             ticket: flags.ticket,
             states: flags.states,
+            idle: hides_idle.then_some(false),
+            fair_to_actors: false,
         };
+        let hidden = OperationFilter { idle: Some(true), ..filter.clone() };
         let mut changes =
             Operations::new(context, filter, self.sort, "No matching changes in the audit log.");
         let status = listing::run(context, &mut changes, &self.page).await?;
+        let first_hidden =
+            async |tx: &mut ReadTx<'_>| audit::list(tx, &hidden, TimeOrder::Newest, None, 1).await;
+        if hides_idle && !context.store.read_bare(first_hidden).await?.is_empty() {
+            context.console.note("unattended runs that changed nothing are hidden; use --all to show them");
+        }
         if changes.showed_own {
             context.next_step("to undo your last change", &command!("undo"));
         }
@@ -110,7 +123,7 @@ pub async fn operations(
 }
 
 /// Suggests how to continue or cancel an unfinished operation.
-fn steps_to_finish(id: Uuid, state: &str) -> [Step; 2] {
+pub(in crate::commands) fn steps_to_finish(id: Uuid, state: &str) -> [Step; 2] {
     let end = ("cancel", command!("operation cancel {id}"));
     match state {
         "running" => [("resume", command!("operation resume {id}")), end],

@@ -90,7 +90,7 @@ impl AckRequest {
         let step = self.step.items(vec![item]).selection(json!({"check": name})).parameters(parameters);
         let conclusion = step.write(context, async |_| Ok(())).await?;
         if conclusion.made.is_some() {
-            let sooner = command!("check --ack {name} --until +1s --reason '..'");
+            let sooner = command!("check --ack {name} --until +1s");
             context.console.note(&format!("to end the silence early: {sooner}"));
         }
         Ok(conclusion)

@@ -24,7 +24,7 @@ pub struct Completions {
 }
 
 impl Completions {
-    /// Prints the script for the name by which the program was started.
+    /// Prints the script for the name by which whizbang was started.
     pub fn run(&self, console: &mut Console) -> Result<ExitStatus> {
         console.print(&script(self.shell, program()))?;
         Ok(ExitStatus::Ok)

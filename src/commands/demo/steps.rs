@@ -4,7 +4,7 @@ use crate::demo::incident::TourIds;
 
 pub(super) struct Step {
     pub why: &'static str,
-    /// The command, without the name of the program.
+    /// The command, without the name of whizbang.
     pub words: fn(&TourIds) -> Vec<String>,
 }
 

@@ -17,7 +17,7 @@ use crate::demo::work::{Until, work};
 use crate::domain::printed;
 use crate::domain::printed::command;
 use crate::error::{Error, ExitStatus, Result};
-use crate::ui::{Console, go_on};
+use crate::ui::{Console, wait_for_enter};
 
 /// The only configuration variables that a step inherits. Others could point it at a different database.
 const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
@@ -26,16 +26,16 @@ const INHERITED_VARIABLES: [&str; 2] = ["WHIZBANG_DEMO_DIR", "WHIZBANG_NOW"];
 ///
 /// On Ctrl-C it waits for the running step to end, so that the user sees whether the step's change was made.
 pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitStatus> {
-    let mut cast = incident::cast(server).await?;
+    let mut tour_ids = incident::tour_ids(server).await?;
     let program = env::current_exe().context("could not find the whizbang executable")?;
     // Listen before the loop, or a signal between two steps would be lost.
     let mut interrupt = signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
     let mut failed = Vec::new();
     for (number, step) in STEPS.iter().enumerate() {
-        if number > 0 && console.interactive() && !go_on("Press Enter to continue, or q to quit ")? {
+        if number > 0 && console.interactive() && !wait_for_enter("Press Enter to continue, or q to quit ")? {
             break;
         }
-        let words = (step.words)(&cast);
+        let words = (step.words)(&tour_ids);
         console.print_styled(&heading(number + 1, step.why, &words, console.layout().colour))?;
         let mut command = Command::new(&program);
         // A step gets no standard input, so that it cannot wait for an answer.
@@ -62,7 +62,7 @@ pub(super) async fn take(console: &mut Console, server: &Server) -> Result<ExitS
         if !succeeded {
             failed.push(number + 1);
         }
-        cast.last_operation = incident::cast(server).await?.last_operation;
+        tour_ids.last_operation = incident::tour_ids(server).await?.last_operation;
     }
     // Someone who runs this through cargo may not have installed it.
     let program = if env::var_os("CARGO").is_some() { "cargo run --" } else { printed::program() };

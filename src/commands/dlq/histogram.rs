@@ -104,7 +104,7 @@ impl GroupBy {
 impl Histogram {
     /// Counts dead letters, including recovered ones unless the filter excludes them.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let list = format!("dlq list{}", self.filter.typed(self.by.flag()));
+        let list = format!("dlq list{}", self.filter.typed(self.by.flag().as_slice()));
         let filter = self.filter.filter(&context.settings)?;
         let (by, limit) = (self.by, self.groups.limit as usize);
         let mut homes = BTreeSet::new();
@@ -152,8 +152,8 @@ fn group(counted: Counted, by: GroupBy) -> Group {
         }
         _ => (counted.key.clone(), None),
     };
-    let Counted { count, needs_you, oldest, newest, .. } = counted;
-    Group { key, example, count, needs_you: Some(needs_you), oldest, newest }
+    let Counted { count, needs_decision, oldest, newest, .. } = counted;
+    Group { key, example, count, needs_decision: Some(needs_decision), oldest, newest }
 }
 
 pub static KIND: Kind<InService<Bar>> =

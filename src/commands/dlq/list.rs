@@ -52,7 +52,7 @@ impl List {
             return Err(Error::usage("`--fail-if-new` only checks the newest dead letters")
                 .hint("remove `--sort` and `--after`; raise `--limit` to check more"));
         }
-        let typed = self.filter.typed(None);
+        let typed = self.filter.typed(&[]);
         let filter = self.filter.filter(&context.settings)?;
         let mut list = DeadLetters { filter, order: self.sort, typed, shown: Vec::new() };
         let status = listing::run(context, &mut list, &self.page).await?;

@@ -6,6 +6,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::list::{next_at, next_cell};
+use crate::changes::Subject;
 use crate::changes::verbs::replay::{Outlook, outlooks};
 use crate::commands::listing::placeholder;
 use crate::commands::looks::ViewedMessages;
@@ -20,6 +21,7 @@ use crate::domain::incarnation::NEVER_RAN;
 use crate::domain::printed::command;
 use crate::domain::signature::signature;
 use crate::domain::tables::table_name;
+use crate::domain::tools::text::{counted, first_line};
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::store::service::bodies::StoredBody;
@@ -27,7 +29,7 @@ use crate::store::service::campaigns;
 use crate::store::service::incarnations::{self, Copy, OtherSchemaCopies};
 use crate::store::{Decoded, ReadTx};
 use crate::ui::output_failure;
-use crate::view::{Column, InService, Kind, Lookup, Shape, Summary};
+use crate::view::{Column, InService, Kind, Lookup, Shape, Summary, short_error, short_type};
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
@@ -129,7 +131,7 @@ fn suggestions(
     has_payload: bool,
     service: &str,
 ) -> Vec<Step> {
-    let replayable = replay.is_some_and(|replay| replay.goes_back);
+    let replayable = replay.is_some_and(|replay| replay.replayable);
     let steps = [
         (replayable, ("replay it", command!("replay {id}"))),
         (!has_payload, ("view the payload", command!("dlq show {id} --payload"))),
@@ -192,6 +194,15 @@ impl LetterDetails {
     fn letter(&self) -> &DeadLetter {
         &self.incarnation.letter
     }
+
+    fn summary(&self) -> String {
+        let letter = self.letter();
+        let Subject { name, error } = Subject::of_letter(letter, letter.error_text.clone());
+        let error =
+            error.as_deref().map(first_line).filter(|line| !line.is_empty()).unwrap_or("no error text");
+        let attempts = counted(letter.attempts, "attempt", "attempts");
+        format!("{} was dead-lettered after {attempts}: {}", short_type(&name), short_error(error))
+    }
 }
 
 fn details(
@@ -253,6 +264,8 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
     doc: "One dead letter in full",
     columns: &[
         InService::SERVICE,
+        Column::new("summary", "what failed, when and with which error").drawn().headline()
+            .shows(|row| row.summary().into()),
         Column::new("dead_letter_id", "dead letter ID").shows(|row| row.letter().dead_letter_id.into()),
         Column::new("message_id", "message ID (event_work_id for a perspective event)")
             .shows(|row| row.letter().source_id.into()),
@@ -272,8 +285,8 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
         Column::new("failure_reason", "why the message was dead-lettered")
             .shows(|row| row.letter().failure_reason.to_string().into()),
         Column::new("attempts", "number of attempts before it was dead-lettered").shows(|row| row.letter().attempts.into()),
-        Column::new("dead_lettered_at", "when the message was dead-lettered").shows(|row| row.letter().dead_lettered_at.into()),
-        Column::new("dead_lettered_by", "instance that dead-lettered the message; null if an operator did")
+        Column::new("dead_lettered_at", "when the message was dead-lettered").labelled("Dead-lettered").shows(|row| row.letter().dead_lettered_at.into()),
+        Column::new("dead_lettered_by", "instance that dead-lettered the message; null if an operator did").wide()
             .shows(|row| row.letter().dead_lettered_by.into()),
         Column::new("generation", "service build that was running when it was dead-lettered")
             .shows(|row| row.letter().generation.clone().into()),
@@ -283,14 +296,16 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
             "next",
             "what happens next: service (automatic recovery), held, held-until-deploy, held-until-campaign, in-queue (requeued and waiting to run), interrupted (recovery started but did not finish), given-up, done or unknown",
         )
+        .labelled("Recovery")
         .shows(|row| next_cell(row.next)),
         Column::new(
             "next_at",
             "when the service will recover it; if next is service, null means at the next scan",
         )
         .ahead()
+        .wide()
         .shows(|row| next_at(row.next).into()),
-        Column::new("outlook", "description of what the service will do with it automatically")
+        Column::new("outlook", "description of what the service will do with it automatically").lead().labelled("What's next")
             .shows(|row| match row.incarnation.never_ran() {
                 true => format!("nothing; {NEVER_RAN}").into(),
                 false => row.letter().outlook(row.next, None).into(),
@@ -301,31 +316,32 @@ pub static KIND: Kind<InService<LetterDetails>> = Kind {
             "replay",
             "what `replay` would do without extra flags, or why it would refuse; null if this could not be determined",
         )
+        .lead()
         .needs(Lookup::ReplayPlan)
         .shows(|row| row.replay.as_ref().map(Outlook::sentence).into()),
-        Column::new("recovery_attempts", "number of recovery attempts")
+        Column::new("recovery_attempts", "number of recovery attempts").wide()
             .shows(|row| row.letter().recovery_attempts.into()),
         Column::new("last_recovery_at", "when the last recovery started")
             .shows(|row| row.incarnation.last_recovery_at.into()),
         Column::new("recovered_at", "when it was recovered").shows(|row| row.letter().recovered_at.into()),
-        Column::new("retried_on_generations", "service builds on which it was retried")
+        Column::new("retried_on_generations", "service builds on which it was retried").labelled("Retried on")
             .shows(|row| row.incarnation.retried_on_generations.clone().into()),
-        Column::new("disposition", "the operator's decision")
+        Column::new("disposition", "the operator's decision").wide()
             .shows(|row| row.letter().disposition.to_string().into()),
-        Column::new("operator_actor", "the last operator to act on it")
+        Column::new("operator_actor", "the last operator to act on it").labelled("Operator")
             .shows(|row| row.incarnation.operator_actor.clone().into()),
-        Column::new("operator_notes", "notes added by operators")
+        Column::new("operator_notes", "notes added by operators").labelled("Notes")
             .shows(|row| row.incarnation.operator_notes.clone().into()),
         Column::new(
             "also_in",
             "other schemas that contain the same dead letter, and whether it was recovered there",
         )
         .shows(|row| row.copies.as_ref().map(|copies| copies.iter().map(place).collect::<Vec<_>>()).into()),
-        Column::new("envelope_bytes", "size of the stored envelope on disk, in bytes")
+        Column::new("envelope_bytes", "size of the stored envelope on disk, in bytes").wide()
             .shows(|row| row.incarnation.body_bytes.into()),
         Column::new("signature", "error signature, computed from the first 4,000 characters")
             .shows(|row| row.letter().error_text.as_deref().and_then(signature).map(|signature| signature.to_string()).into()),
-        Column::new("fingerprint", "error fingerprint computed by the service")
+        Column::new("fingerprint", "error fingerprint computed by the service").wide()
             .shows(|row| row.letter().error_fingerprint.clone().into()),
         Column::new(
             "campaign",

@@ -7,7 +7,7 @@ use crate::domain::other_id::OtherId;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::service::find::{Hit, Place};
-use crate::store::service::{dead_letters, other_ids, work_rows};
+use crate::store::service::{dead_letters, other_ids, tenants, work_rows};
 use crate::store::{Decoded, ReadTx};
 
 /// The dead letters, rows and whatever else the id names.
@@ -15,14 +15,17 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
     let mut groups = Vec::new();
     if tx.capabilities().dead_letters() {
         let named = dead_letters::named(tx, &[id]).await?.remove(&id).unwrap_or_default();
+        let ids: Vec<Uuid> = named.found.iter().map(|found| found.letter.dead_letter_id).collect();
+        let mut tenants = tenants::of(tx, &ids).await?;
         let hits = named.found.iter().map(|found| {
             let letter = &found.letter;
-            Hit::by_id(
+            let hit = Hit::by_id(
                 letter.dead_letter_id,
                 letter.stream_id,
                 Some(&letter.message_type),
                 letter.dead_lettered_at,
-            )
+            );
+            Hit { tenant: tenants.remove(&letter.dead_letter_id), ..hit }
         });
         groups.extend(group::of_hits(tx, Place::DeadLetters, hits.collect()).await?);
     }
@@ -30,7 +33,10 @@ pub async fn find(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Vec<Group>> {
         let hit = match row {
             Decoded::Read(row) => {
                 let kind = row.message_type.as_deref().or(row.perspective_name.as_deref());
-                Hit::by_id(id, row.stream_id, kind, row.created_at)
+                Hit {
+                    tenant: tenants::of_work_row(tx, id).await?,
+                    ..Hit::by_id(id, row.stream_id, kind, row.created_at)
+                }
             }
             Decoded::Unreadable(_) => Hit::by_id(id, None, None, Instant::NegInfinity),
         };

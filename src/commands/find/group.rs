@@ -2,18 +2,20 @@
 //!
 //! Rows of one table that contain the text in the same field become one line, with one command for all of them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
 use crate::changes::verbs::replay::Outlook;
+use crate::domain::dead_letter::Next;
 use crate::domain::printed::{Command, command, quote};
-use crate::domain::sought::{SearchText, TextMatch};
+use crate::domain::sought::{Search, TextMatch};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::service::find::{Hit, Place};
 use crate::store::service::{dead_letters, work_rows};
 use crate::store::{Decoded, ReadTx};
+use crate::view::short_type;
 
 /// The most ids that one suggested command names.
 const MAX_NAMED_IDS: usize = 3;
@@ -250,9 +252,31 @@ impl Group {
         }
     }
 
+    pub fn tenants(&self) -> Vec<String> {
+        self.hits.iter().filter_map(|hit| hit.tenant.clone()).collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
+    /// `OrderPlaced, tenant acme: held (matched payload.orderNumber)`.
+    pub fn summary(&self) -> Option<String> {
+        let types: BTreeSet<&str> =
+            self.hits.iter().filter_map(|hit| hit.message_type.as_deref()).map(short_type).collect();
+        let types = match Vec::from_iter(types).as_slice() {
+            [] => "unknown type".to_owned(),
+            few @ ([_] | [_, _]) => few.join(" and "),
+            many => format!("{} message types", many.len()),
+        };
+        let tenants = match self.tenants().as_slice() {
+            [] => String::new(),
+            [tenant] => format!(", tenant {tenant}"),
+            many => format!(", {} tenants", many.len()),
+        };
+        let status = self.standing()?.replace(Next::Service(None).shown(), "to be retried");
+        Some(format!("{types}{tenants}: {status} (matched {})", self.found_in()))
+    }
+
     /// What a replay of all these dead letters would do.
     fn replay(&self) -> Option<String> {
-        let back = self.replays.iter().filter(|replay| replay.goes_back).count();
+        let back = self.replays.iter().filter(|replay| replay.replayable).count();
         match &self.replays[..] {
             [] => None,
             [one] => Some(one.sentence()),
@@ -265,7 +289,7 @@ impl Group {
     }
 
     /// The commands to run next, and what to know before running them.
-    pub fn next(&self, service: &str, sought: &SearchText) -> Vec<String> {
+    pub fn next(&self, service: &str, sought: &Search) -> Vec<String> {
         let of = |command: Command| command.of(service).line();
         let (place, inside) = match &self.kind {
             GroupKind::Other { next, .. } => return next.clone(),
@@ -290,7 +314,7 @@ impl Group {
                     None => command!("dlq show {}", ids()),
                 }));
                 next.extend(self.replay());
-                if self.replays.iter().any(|replay| replay.goes_back) {
+                if self.replays.iter().any(|replay| replay.replayable) {
                     match filter {
                         Some(filter) => next.push(of(command!("replay {filter}"))),
                         None if self.hits.len() <= MAX_NAMED_IDS => {
@@ -317,21 +341,28 @@ impl Group {
         next
     }
 
-    /// The flag that selects all rows of the group, if there is one.
-    fn filter(&self, inside: &MatchedField, sought: &SearchText) -> Option<String> {
-        match inside {
-            MatchedField::Id => None,
+    /// The flags that select exactly the rows of the group, if there are any.
+    fn filter(&self, inside: &MatchedField, sought: &Search) -> Option<String> {
+        let text = sought.phrase.text();
+        let as_typed = |hit: &Hit| hit.error.as_deref().is_some_and(|error| error.contains(text));
+        let condition = match inside {
+            _ if self.hits.iter().any(|hit| hit.scattered) => return None,
+            MatchedField::Id => return None,
             MatchedField::At(TextMatch { path, value }) => {
-                Some(format!("--where {}", quote(&format!("{path}={}", value.as_ref()?))))
+                format!("--where {}", quote(&format!("{path}={}", value.as_ref()?)))
+            }
+            MatchedField::Error if self.hits.iter().all(as_typed) => {
+                format!("--error-contains {}", quote(text))
             }
             MatchedField::Error => {
-                let as_typed =
-                    |hit: &Hit| hit.error.as_deref().is_some_and(|error| error.contains(sought.text()));
-                Some(match self.hits.iter().all(as_typed) {
-                    true => format!("--error-contains {}", quote(sought.text())),
-                    false => format!("--error-matches {}", quote(&format!("(?i){}", sought.pattern()))),
-                })
+                format!("--error-matches {}", quote(&format!("(?i){}", sought.phrase.pattern())))
             }
-        }
+        };
+        Some(condition + &tenant_flag(sought))
     }
+}
+
+/// The `--tenant` flag of a search, with a leading space.
+pub fn tenant_flag(search: &Search) -> String {
+    search.tenant.as_ref().map(|tenant| format!(" --tenant {}", quote(tenant))).unwrap_or_default()
 }

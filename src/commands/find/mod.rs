@@ -15,7 +15,7 @@ use crate::changes::verbs::replay::outlooks;
 use crate::context::Context;
 use crate::domain::printed::{command, quote};
 use crate::domain::scope::Scope;
-use crate::domain::sought::SearchText;
+use crate::domain::sought::Search;
 use crate::domain::tools::duration;
 use crate::domain::tools::duration::exact;
 use crate::domain::tools::text::counted;
@@ -31,9 +31,12 @@ const MAX_JUDGED: usize = 50;
 
 #[derive(Args, Clone, Debug)]
 pub struct Find {
-    /// Order number, tenant, any ID or part of an error (case-insensitive)
-    #[arg(value_name = "TEXT", required = true)]
+    /// Order number, tenant, any ID or part of an error (case-insensitive); a message must contain all the words
+    #[arg(value_name = "TEXT", required_unless_present = "tenant")]
     text: Vec<String>,
+    /// Only messages of this tenant
+    #[arg(long, value_name = "NAME")]
+    tenant: Option<String>,
     /// Stop searching after this long and report what was not searched
     #[arg(long, value_name = "DURATION", default_value = "5s", value_parser = parse_duration)]
     within: Duration,
@@ -96,7 +99,7 @@ struct ServiceResults {
 impl Find {
     /// Searches failed messages first, then waiting ones, then the event store.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let sought = SearchText::new(&self.text.join(" ")).ok_or_else(|| {
+        let sought = Search::new(&self.text, self.tenant.clone()).ok_or_else(|| {
             Error::usage("the search text is empty")
                 .hint("specify an order number, a tenant, an ID or part of an error")
         })?;
@@ -140,14 +143,17 @@ impl Find {
     async fn search_service(
         &self,
         tx: &mut ReadTx<'_>,
-        sought: &SearchText,
+        sought: &Search,
         end: Clock,
         first: bool,
     ) -> Result<ServiceResults> {
         let service = tx.capabilities().service.clone();
         let mut results = ServiceResults { service, groups: Vec::new(), searched: Vec::new() };
-        if let Some(id) = sought.id().filter(|_| self.places.is_empty()) {
+        if let Some(id) = sought.phrase.id().filter(|_| self.places.is_empty()) {
             results.groups = by_id::find(tx, id).await?;
+            results
+                .groups
+                .retain(|group| group.hits().iter().all(|hit| sought.admits_tenant(hit.tenant.as_deref())));
             // An index hit is the answer. A text search would only add the many messages that mention the id.
             if !results.groups.is_empty() {
                 return Ok(results);
@@ -186,13 +192,13 @@ impl Find {
     }
 
     /// The sagas whose id is the text. A failing query is ignored here, because other commands report it.
-    async fn sagas(&self, context: &mut Context<'_>, sought: &SearchText) -> Result<Vec<Group>> {
+    async fn sagas(&self, context: &mut Context<'_>, sought: &Search) -> Result<Vec<Group>> {
         let mut found = Vec::new();
         if !self.places.is_empty() || context.store.scope().several() {
             return Ok(found);
         }
         for definition in context.settings.sagas.shown().value.clone() {
-            let ids = [sought.text().to_owned()];
+            let ids = [sought.phrase.text().to_owned()];
             let sagas = context.store.read(async |tx| sagas::find(tx, &definition, &ids).await).await;
             let sagas = sagas.unwrap_or_default().into_iter();
             found.extend(sagas.map(|saga| Group::of_saga(&definition.name, &saga.saga_id)));
@@ -203,7 +209,7 @@ impl Find {
     fn report(
         &self,
         context: &mut Context<'_>,
-        sought: &SearchText,
+        sought: &Search,
         results: Vec<ServiceResults>,
         sagas: Vec<Group>,
     ) -> Result<ExitStatus> {
@@ -215,7 +221,7 @@ impl Find {
             })
             .collect();
         let summary = Summary::from_iter([
-            ("text".to_owned(), json!(sought.text())),
+            ("text".to_owned(), json!(sought.phrase.text())),
             ("within".to_owned(), json!(humantime::format_duration(self.within).to_string())),
             ("searched".to_owned(), Value::Array(searched)),
         ]);
@@ -236,14 +242,16 @@ impl Find {
         if nothing && context.console.layout().is_for_people() {
             context.console.print(&format!(
                 "No matches for `{}`.\n{}.\n",
-                sought.text(),
+                sought.phrase.text(),
                 describe_extents(&extents)
             ))?;
         }
         for extent in extents.iter().filter(|extent| !extent.complete) {
             let place = extent.place;
-            let (text, within, place_name) = (quote(sought.text()), self.longer_limit(), place.name());
-            let again = command!("find {text} --in {place_name} --within {within}");
+            let (within, place_name) = (self.longer_limit(), place.name());
+            let text: Vec<String> = self.text.iter().map(|word| quote(word)).collect();
+            let (text, tenant) = (text.join(" "), group::tenant_flag(sought));
+            let again = command!("find {text}{tenant} --in {place_name} --within {within}");
             context.console.note(&match extent.enough {
                 true => format!("more than {ENOUGH} {} match; only the newest are counted", place.rows()),
                 false => format!(
@@ -303,7 +311,7 @@ fn describe_extents(extents: &[Extent]) -> String {
 /// A group of hits, with the search text that its suggested commands repeat.
 pub struct SearchLine {
     group: Group,
-    sought: SearchText,
+    sought: Search,
 }
 
 pub static KIND: Kind<InService<SearchLine>> = Kind {
@@ -322,10 +330,11 @@ pub static KIND: Kind<InService<SearchLine>> = Kind {
             "found_in",
             "the field that matched: id, error or a path in `--where` syntax",
         )
+        .wide()
         .shows(|line| line.group.found_in().into()),
-        Column::new("at", "when the newest match was dead-lettered or stored")
+        Column::new("at", "when the newest match was dead-lettered or stored").wide()
             .shows(|line| line.group.hits().iter().map(|hit| hit.at).max().into()),
-        Column::new("standing", "status of the matches, with counts if they differ")
+        Column::new("standing", "status of the matches, with counts if they differ").wide()
             .shows(|line| line.group.standing().into()),
         Column::new("id", "ID of the first match, ordered by failed first, then newest").wide()
             .shows(|line| line.group.first_id().into()),
@@ -334,8 +343,11 @@ pub static KIND: Kind<InService<SearchLine>> = Kind {
             .shows(|line| line.group.hits().first().and_then(|hit| hit.message_type.clone()).into()),
         Column::new("stream_id", "stream ID of the first match").wide()
             .shows(|line| line.group.hits().first().and_then(|hit| hit.stream_id).into()),
+        Column::new("summary", "the type, tenant and status of the matches").drawn()
+            .shows(|line| line.group.summary().into()),
         Column::new("next", "the next command to run, and what to know before running it")
             .shows(|line| line.group.next(&line.service, &line.sought).into()),
+        Column::new("tenants", "tenants of the matches").wide().shows(|line| line.group.tenants().into()),
     ],
     id: "id",
     shape: Shape::Advice,

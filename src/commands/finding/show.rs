@@ -7,7 +7,8 @@ use clap::Args;
 use super::list::services;
 use crate::context::Context;
 use crate::domain::finding::{Finding, FindingChange};
-use crate::domain::invariant::BuiltIn;
+use crate::domain::invariant::{BuiltIn, RepairPolicy};
+use crate::domain::printed::{command, quote};
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::text::escape_terminal;
 use crate::error::{ExitStatus, Result};
@@ -69,10 +70,28 @@ pub struct FindingWithHistory {
     history: Vec<FindingChange>,
 }
 
-/// The remedy for an open finding of a built-in invariant.
+/// The remedy for an open finding.
 fn next(finding: &Finding) -> Option<String> {
-    let built_in = BuiltIn::ALL.into_iter().find(|known| known.name() == finding.invariant);
-    built_in.filter(|_| finding.is_open()).map(|known| known.remedy(&finding.key, &finding.service))
+    if !finding.is_open() {
+        return None;
+    }
+    if let Some(known) = BuiltIn::ALL.into_iter().find(|known| known.name() == finding.invariant) {
+        return Some(known.remedy(&finding.key, &finding.service));
+    }
+    let (what, command) = match finding.saga.as_deref().map(quote).zip(finding.saga_id.as_deref().map(quote))
+    {
+        Some((saga, id)) if finding.invariant.ends_with("compensation-failed") => {
+            ("retry the compensation", command!("saga compensate {id} --saga {saga} --again"))
+        }
+        Some((saga, _)) if finding.repair != RepairPolicy::Human.name() => {
+            ("repair its saga", command!("reconcile {saga} --apply"))
+        }
+        _ => (
+            "fix it manually, then record that",
+            command!("finding resolve {} --evidence '..'", finding.finding_id),
+        ),
+    };
+    Some(format!("{what}: {}", command.of(finding.service.as_str()).line()))
 }
 
 const HISTORY: &[Field<FindingChange>] = &[
@@ -118,7 +137,10 @@ pub static KIND: Kind<FindingWithHistory> = Kind {
             .shows(|row| row.finding.evidence.clone().into()),
         Column::new("operation_id", "the operation that resolved it")
             .shows(|row| row.finding.operation_id.into()),
-        Column::new("next", "suggested fix, if known").shows(|row| next(&row.finding).into()),
+        Column::new("next", "suggested fix for an open finding")
+            .lead()
+            .labelled("Remedy")
+            .shows(|row| next(&row.finding).into()),
         Column::new("details", "latest details returned by the query")
             .shows(|row| row.finding.details.clone().into()),
         Column::nested("history", "state changes, oldest first", &HISTORY)

@@ -19,7 +19,7 @@ use crate::store::ReadTx;
 use crate::store::service::bodies::StoredBody;
 use crate::store::service::messages::{self, FoundBody};
 use crate::store::service::{hindrances, streams};
-use crate::view::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary};
+use crate::view::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary, short_type};
 
 /// The most messages shown for one operation.
 const OF_OPERATION: usize = 50;
@@ -193,6 +193,11 @@ pub struct MessageDetails {
 }
 
 impl MessageDetails {
+    fn summary(&self) -> String {
+        let name = self.trace.message_type();
+        format!("{}: {}", name.as_deref().map_or("Message", short_type), self.trace.places().join("; "))
+    }
+
     /// One part of the stored message, redacted unless `--raw` was given.
     fn stored_cell(&self, part: fn(&StoredBody) -> &Option<String>) -> Cell {
         match (&self.payload, &self.body) {
@@ -247,6 +252,10 @@ pub static KIND: Kind<InService<MessageDetails>> = Kind {
     doc: "One message and its status in one service",
     columns: &[
         InService::SERVICE,
+        Column::new("summary", "its type and where it is now")
+            .drawn()
+            .headline()
+            .shows(|message| message.summary().into()),
         Column::new("message_id", "the message (event_work_id of a perspective event)")
             .shows(|message| message.trace.message_id.into()),
         Column::new("message_type", "message type").shows(|message| message.trace.message_type().into()),
@@ -255,8 +264,11 @@ pub static KIND: Kind<InService<MessageDetails>> = Kind {
             message.trace.event_id().filter(|event| *event != message.trace.message_id).into()
         }),
         Column::new("now", "description of where it is now")
+            .wide()
             .shows(|message| message.trace.places().join("; ").into()),
         Column::new("next", "description of what happens to it next")
+            .lead()
+            .labelled("What's next")
             .shows(|message| message.trace.next(message.now, &message.service).join("; ").into()),
         Column::nested("work_rows", "its work rows, including projection rows if it is an event", &WORK_ROWS)
             .shows(|message| Rows::of(WORK_ROWS, &message.trace.work).into()),

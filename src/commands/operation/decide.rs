@@ -75,10 +75,7 @@ async fn decide(
     report::report_recorded(context, id, request.action.name(), now.tally()).await?;
     context.console.note(&match decision {
         Decision::Approved => {
-            format!(
-                "approved; it can be applied once within 24 hours with {}",
-                command!("operation apply {id}")
-            )
+            format!("approved; apply it within 24 hours with {}", command!("operation apply {id}"))
         }
         Decision::Rejected => match now.tally().done {
             0 => "rejected; the operation has ended and nothing was changed".to_owned(),

@@ -7,6 +7,8 @@ use super::outcomes;
 use crate::changes::bulk::PlanOptions;
 use crate::changes::bulk::pace::lets_run;
 use crate::changes::{approver, report};
+use crate::commands::audit::list::steps_to_finish;
+use crate::commands::next_steps;
 use crate::context::Context;
 use crate::domain::change::Action;
 use crate::domain::printed::command;
@@ -54,6 +56,10 @@ impl Show {
         } else {
             report::report_recorded(context, self.id, action, found.tally()).await?;
             print_outcomes(context, self.id, &found).await;
+            if found.is_open() {
+                let state = if found.awaits { "awaiting-approval" } else { state };
+                next_steps::print(context.console, &steps_to_finish(id, state));
+            }
         }
         Ok(ExitStatus::Ok)
     }

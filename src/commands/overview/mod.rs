@@ -24,8 +24,6 @@ use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
 
 /// How many blocked streams are listed.
 const WORST: usize = 5;
-/// How many blocked streams are fetched, so that the followers of the stuck ones can be counted.
-const FETCHED_STREAMS: i64 = 25;
 
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Overview {
@@ -44,12 +42,8 @@ impl Overview {
     /// Shows a screen for each service in scope, or a report for machine formats, `--wide` and `--columns`.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         context.console.layout().shown(&KIND)?;
-        let options = CheckOptions {
-            streams: FETCHED_STREAMS,
-            followers: true,
-            deaths_by_hour: true,
-            ..CheckOptions::of(context, self.min_attempts)
-        };
+        let options =
+            CheckOptions { dead_letters_by_hour: true, ..Vitals::options(context, self.min_attempts) };
         let services = Vitals::fetch(&mut context.store, &options).await?;
         context.adopt_server_clock();
         let status = Vitals::status(&services);
@@ -247,6 +241,8 @@ pub static KIND: Kind<Vitals> = Kind {
             &STREAMS,
         )
         .shows(|vitals| worst_streams(vitals).into()),
+        Column::nested("on_hold", "dead letters held by operators, and acknowledged checks", &needs::POSTPONED)
+            .shows(|vitals| Rows::of(needs::POSTPONED, needs::postponed(vitals)).into()),
     ],
     id: "service",
     shape: Shape::Record,

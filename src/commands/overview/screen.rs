@@ -5,14 +5,12 @@ use unicode_width::UnicodeWidthStr;
 use uuid::Uuid;
 
 use crate::checks::Finding;
-use crate::commands::needs::{needs, not_applicable, unknown};
+use crate::commands::needs::{automatic, needs, not_applicable, postponed, unknown};
 use crate::commands::vitals::Vitals;
 use crate::domain::check::State;
-use crate::domain::failure_reason::FailureReason;
 use crate::domain::printed::{Command, command};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::duration::coarse;
-use crate::domain::tools::text::counted;
 use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::domain::work_row::WorkState;
 use crate::store::service::parts::Part;
@@ -42,9 +40,11 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
     let mut screen =
         Screen { text: String::new(), width: layout.width.unwrap_or(WIDTH), colour: layout.colour };
     let now = needs(&service.findings);
+    let on_hold = postponed(service);
     let nothing = match (now.is_empty(), service.is_complete()) {
         (false, _) => "",
-        (true, true) => ": nothing needs attention",
+        (true, true) if on_hold.is_empty() => ": nothing needs attention",
+        (true, true) => ": some work is on hold",
         (true, false) => ": no known problems",
     };
     screen
@@ -54,13 +54,18 @@ fn top(service: &Vitals, database: &str, layout: &Layout) -> Screen {
     }
     let style = |state: State| if state == State::Critical { URGENT } else { SOON };
     let now = now.into_iter().flat_map(|need| {
-        let outage_line = outage(service).filter(|_| need.finding.name == "dead-letters");
         let (style, text) = (style(need.finding.state), need.text.to_owned());
         let remedy = need.remedy.map(|remedy| Line { style: CALM, text: remedy.to_owned(), command: None });
-        [Line { style, text, command: Some(need.command) }].into_iter().chain(remedy).chain(outage_line)
+        [Line { style, text, command: Some(need.command) }].into_iter().chain(remedy)
     });
     screen.section(URGENT, "NEEDS ATTENTION", starved(service).into_iter().chain(now).collect());
     screen.section(SOON, "UNKNOWN", without_result(unknown(&service.findings)));
+    let on_hold = on_hold.into_iter().map(|one| Line {
+        style: Style::new(),
+        text: one.text,
+        command: Some(one.command),
+    });
+    screen.section(SOON, "ON HOLD", on_hold.collect());
     screen
 }
 
@@ -71,30 +76,27 @@ pub(super) fn brief(service: &Vitals, database: &str, layout: &Layout) -> String
 
 pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
     let mut screen = top(service, database, layout);
-    screen.section(CALM, "ACKNOWLEDGED", acknowledged(service, layout));
-    screen.section(CALM, "NO ACTION NEEDED", no_action_needed(service, layout));
     screen.section(CALM, "NOT AVAILABLE IN THIS DATABASE", without_result(not_applicable(&service.findings)));
-    screen.tables(service, layout);
-    screen.dead_letter_chart(service, layout);
+    if let Some(automatic) = automatic(service) {
+        screen.text.push('\n');
+        wrap(&format!("No action needed: {automatic}."), screen.width)
+            .iter()
+            .for_each(|line| screen.line(CALM, line));
+    }
+    // The problems must not scroll away, so leave out the figures if the prompt would not fit below them.
+    let room = layout.height.unwrap_or(usize::MAX).saturating_sub(1 + usize::from(!service.parts.is_empty()));
+    for figures in [Screen::tables, Screen::dead_letter_chart] {
+        let end = screen.text.len();
+        figures(&mut screen, service, layout);
+        if screen.text.lines().count() > room {
+            screen.text.truncate(end);
+            break;
+        }
+    }
     if !service.parts.is_empty() {
         screen.line(SOON, "counts are partial and may be too low; use --thorough to count everything");
     }
     screen.text
-}
-
-/// Suggests replaying dead letters with transient errors once the outage is over.
-///
-/// It gives no number, because judging each dead letter would take dozens of round trips. The replay shows it.
-fn outage(service: &Vitals) -> Option<Line> {
-    let totals = service.dead_letters.as_ref()?;
-    let mut reasons = FailureReason::OF_OUTAGES.into_iter().chain([FailureReason::MAX_ATTEMPTS_EXCEEDED]);
-    reasons.any(|reason| totals.undecided_of(reason) > 0).then(|| Line {
-        style: SOON,
-        text: "after an outage, replay transient failures".to_owned(),
-        command: Some(
-            command!("replay --verdict retry --status undecided --follow").of(service.service.as_str()),
-        ),
-    })
 }
 
 /// The message that starves the inbox, but only once the `oldest` check also reports a long wait.
@@ -139,43 +141,6 @@ fn without_result<'f>(findings: impl Iterator<Item = &'f Finding>) -> Vec<Line> 
     lines.into_iter().map(line).collect()
 }
 
-fn acknowledged(service: &Vitals, layout: &Layout) -> Vec<Line> {
-    let lines = service.findings.iter().filter_map(|finding| {
-        let (by, known) = finding.acknowledged.as_ref()?;
-        let text = finding.need.as_ref().map_or(&finding.message, |need| &need.text);
-        let until = known.until.relative_to(layout.now);
-        Some(Line { style: CALM, text: format!("{text} ({}, expires {until})", by.actor), command: None })
-    });
-    lines.collect()
-}
-
-/// Lists what resolves by itself as long as the service claims work.
-fn no_action_needed(service: &Vitals, layout: &Layout) -> Vec<Line> {
-    let of = service.service.as_str();
-    let mut lines = Vec::new();
-    let mut line = |text: String, command: Command| {
-        let text = if service.parts.is_empty() { text } else { format!("at least {text}") };
-        lines.push(Line { style: CALM, text, command: Some(command.of(of)) });
-    };
-    if service.circumstances.as_ref().is_none_or(|circumstances| circumstances.standstill().is_some()) {
-        return lines;
-    }
-    match service.survey().map_or(0, |survey| survey.streams.by_themselves()) {
-        0 => {}
-        1 => line("1 stream will be retried".to_owned(), command!("stream blocked")),
-        count => line(format!("{count} streams will be retried"), command!("stream blocked")),
-    }
-    let (count, next) = service.dead_letters.as_ref().map_or((0, None), |totals| totals.coming_back());
-    if count > 0 {
-        let letters = counted(count, "dead letter", "dead letters");
-        let next = next
-            .filter(|next| *next > layout.now)
-            .map(|next| format!(", starting {}", next.relative_to(layout.now)));
-        line(format!("{letters} will be retried{}", next.unwrap_or_default()), command!("dlq due"));
-    }
-    lines
-}
-
 struct Screen {
     text: String,
     width: usize,
@@ -214,7 +179,10 @@ impl Screen {
         if lines.is_empty() {
             return;
         }
-        self.text.push('\n');
+        // Only the first section is set apart, to save lines.
+        if !self.text.contains("\n\n") {
+            self.text.push('\n');
+        }
         self.line(style, title);
         let indent = " ".repeat(INDENT);
         let short =
@@ -222,8 +190,9 @@ impl Screen {
         let column = short.max().unwrap_or_default() + 2;
         for Line { style, text, command } in &lines {
             let command = command.as_ref().map(Command::line).unwrap_or_default();
-            let has_room = |gap: &usize| *gap > 1 && INDENT + column + command.width() <= self.width;
-            if let Some(gap) = column.checked_sub(text.width()).filter(has_room) {
+            // A command that is too long for the column moves left, as far as the text allows.
+            let start = column.min(self.width.saturating_sub(INDENT + command.width()));
+            if let Some(gap) = start.checked_sub(text.width()).filter(|gap| *gap > 1) {
                 let rest = format!("{}{command}", " ".repeat(gap));
                 self.styled(*style, &format!("{indent}{text}"), rest.trim_end());
                 continue;
@@ -238,7 +207,7 @@ impl Screen {
     }
 
     fn tables(&mut self, service: &Vitals, layout: &Layout) {
-        const HEADS: [&str; 6] = ["waiting", "running", "retrying", "parked", "repeatedly failing", "oldest"];
+        const HEADS: [&str; 6] = ["waiting", "running", "retrying", "parked", "failing", "oldest"];
         if service.states.is_none() {
             return;
         }
@@ -283,15 +252,15 @@ impl Screen {
         let most = hours.into_iter().max().unwrap_or_default();
         let last = totals.last().map(|last| format!("last: {}", last.ago(layout.now)));
         let text = match (most, last) {
-            (_, None) => "no dead letters".to_owned(),
-            (0, Some(last)) => format!("dead letters: none in the last 24h, {last}"),
+            (_, None) => "No dead letters".to_owned(),
+            (0, Some(last)) => format!("No dead letters in the last 24h ({last})"),
             // Draw no chart, because the hours that were not read would look quiet.
             (_, Some(last)) if service.parts.contains(&Part::DeadLetters) => {
-                format!("dead letters: at least {} in the last 24h, {last}", hours.iter().sum::<i64>())
+                format!("At least {} dead letters in the last 24h ({last})", hours.iter().sum::<i64>())
             }
             (most, Some(last)) => {
                 let bars: String = hours.iter().map(|count| bar(*count, most)).collect();
-                format!("dead letters per hour, last 24h  {bars}  {last}")
+                format!("Dead letters per hour, last 24h  {bars}  {last}")
             }
         };
         self.text.push('\n');

@@ -103,7 +103,7 @@ impl Histogram {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let by = self.by;
         let attempts = if by == GroupBy::Attempts { "" } else { " --min-attempts 0" };
-        let list = format!("poison list{attempts} --failed-only{}", self.filter.typed(by.flag()));
+        let list = format!("poison list{attempts} --failed-only{}", self.filter.typed(by.flag().as_slice()));
         let filter = self.filter.filter(&context.settings)?;
         let limit = self.groups.limit as usize;
         let histograms = context
@@ -133,7 +133,7 @@ fn group(counted: Counted, by: GroupBy) -> Group {
         _ => (counted.key, None),
     };
     let (oldest, newest) = (Some(counted.oldest), Some(counted.newest));
-    Group { key, example, count: counted.count, needs_you: None, oldest, newest }
+    Group { key, example, count: counted.count, needs_decision: None, oldest, newest }
 }
 
 pub static KIND: Kind<InService<Bar>> = histogram::kind("poison-histogram", "A group of failed work rows");

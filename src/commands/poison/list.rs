@@ -52,6 +52,7 @@ pub struct List {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        let mut selection = self.filter.typed(&[]);
         let mut filter = self.filter.filter(&context.settings)?;
         // Earlier failures of the same message count too, so `--by-signature` sets no minimum of attempts.
         if self.by_signature {
@@ -62,8 +63,11 @@ impl List {
                 .extend(filter.messages.error_contains.is_empty().then(String::new));
         } else if !filter.messages.counts_attempts() {
             filter.messages.attempts.least = Some(DEFAULT_MAX_ATTEMPTS);
+            selection.push_str(&format!(" --min-attempts {DEFAULT_MAX_ATTEMPTS}"));
         }
         let mut list = PoisonCandidates {
+            // With a minimum of zero, the list has healthy messages too.
+            selection: (!self.by_signature && filter.messages.attempts.least > Some(0)).then_some(selection),
             filter,
             max_attempts: self.max_attempts,
             by_signature: self.by_signature,
@@ -74,6 +78,8 @@ impl List {
 }
 
 struct PoisonCandidates {
+    /// The flags with which `promote` selects the same messages, if there are any.
+    selection: Option<String>,
     filter: WorkFilter,
     max_attempts: i32,
     /// Lists only rows whose error repeats.
@@ -219,11 +225,16 @@ impl listing::List for PoisonCandidates {
 
     fn next_steps(&self, (key, _): &Self::Row, service: &str) -> Vec<Step> {
         let id = key.message_id;
-        vec![
-            ("diagnose", command!("stream blocked {id}").of(service)),
-            ("view payload", command!("message show {id} --payload").of(service)),
-            ("dead-letter and report", command!("promote {id} --report").of(service)),
-        ]
+        let promote = match &self.selection {
+            Some(selection) => ("dead-letter all", command!("promote{selection}")),
+            None => ("dead-letter it", command!("promote {id} --report")),
+        };
+        let steps = [
+            ("diagnose", command!("stream blocked {id}")),
+            ("view payload", command!("message show {id} --payload")),
+            promote,
+        ];
+        steps.into_iter().map(|(label, command)| (label, command.of(service))).collect()
     }
 
     fn note_when_empty(&self) -> Option<&'static str> {

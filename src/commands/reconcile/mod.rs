@@ -15,6 +15,7 @@ use crate::commands::running_alone::AloneFlags;
 use crate::commands::saga::sources::SagaFlags;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult};
+use crate::domain::saga::Definition;
 use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
@@ -130,14 +131,8 @@ impl Reconcile {
                 .await?;
             repairs::make(context, &definition, &mut found, why, &mut questions, limits, &mut lock).await?;
             book::failed_compensations(context, &definition, &service).await?;
-            // Search again to close the findings of repaired sagas. The report is printed even if this fails.
-            if found.repaired()
-                && let Err(error) = cases::find(context, &definition, &service, None, 0).await
-            {
-                context.console.warn(&format!(
-                    "findings for the repaired sagas stay open until the next run: {}",
-                    error.with_causes()
-                ));
+            if found.repaired() {
+                refresh_findings(context, &definition, &service).await;
             }
         }
         let intent = match (too_many_unanswered, apply) {
@@ -160,6 +155,16 @@ impl Reconcile {
             self.max_unknown
         ));
         Ok(ExitStatus::Failed)
+    }
+}
+
+/// Checks a kind of saga again after a repair, which closes the findings that no longer apply.
+///
+/// A failure is only a warning, because the repair has been made.
+pub(super) async fn refresh_findings(context: &mut Context<'_>, definition: &Definition, service: &str) {
+    if let Err(error) = cases::find(context, definition, service, None, 0).await {
+        let cause = error.with_causes();
+        context.console.warn(&format!("findings for repaired sagas stay open until the next check: {cause}"));
     }
 }
 

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use super::incident::{Change, ErrorGroup, Gap, Incident, Largest, Part, Stuck, Task};
 use super::{Report, money};
-use crate::checks::CheckOptions;
 use crate::commands::audit::list::counts;
 use crate::commands::needs;
 use crate::commands::vitals::Vitals;
@@ -61,7 +60,7 @@ impl Report {
             Error::usage(format!("invalid report period: {since} to {until}"))
                 .hint("`--since` must be in the past and before `--until`")
         })?;
-        let options = CheckOptions::of(context, DEFAULT_MAX_ATTEMPTS);
+        let options = Vitals::options(context, DEFAULT_MAX_ATTEMPTS);
         let vitals = Vitals::fetch(&mut context.store, &options).await;
         let database = context.store.target().database.value.clone();
         let redactor = &context.settings.redactor();
@@ -225,7 +224,7 @@ impl Reader<'_> {
             signature: group.signature.map(|signature| signature.to_string()),
             error: normalized(&self.redactor.redact_text(&group.error.unwrap_or_default())),
             count: group.count,
-            needs_you: group.needs_you,
+            needs_decision: group.needs_decision,
             first_seen: group.oldest,
             last_seen: group.newest,
             command: command!("dlq show {}", group.sample_id).of(self.service).line(),
@@ -242,20 +241,24 @@ impl Reader<'_> {
             since: Some(Bound::at(self.window.since)),
             until: Some(Bound::at(self.window.until.saturating_sub(TICK))),
             actions: actions.map(str::to_owned).collect(),
+            idle: Some(false),
+            fair_to_actors: true,
             ..OperationFilter::default()
         };
         let list = async |tx: &mut ReadTx<'_>| {
-            audit::list(tx, &filter, TimeOrder::Oldest, None, CHANGES as i64 + 1).await
+            audit::list(tx, &filter, TimeOrder::Newest, None, CHANGES as i64 + 1).await
         };
-        let operations = self.read(Part::Changes, "the audit log", list).await?;
-        if let Some(next) = operations.get(CHANGES) {
-            let rest = command!("audit list --sort oldest --since {}", next.started_at).of(self.service);
+        let mut operations = self.read(Part::Changes, "the audit log", list).await?;
+        if operations.len() > CHANGES {
+            operations.truncate(CHANGES);
+            let all = command!("audit list --since {}", self.window.since).of(self.service);
             self.left_out(
                 Part::Changes,
-                format!("Showing the first {CHANGES} changes. Run {rest} to list the rest."),
+                format!("Showing {CHANGES} changes, the latest of each actor. Run {all} to list them all."),
             );
         }
-        let changes = operations.into_iter().take(CHANGES).map(|operation| Change {
+        operations.sort_by_key(|operation| (operation.started_at, operation.operation_id));
+        let changes = operations.into_iter().map(|operation| Change {
             result: counts(&operation),
             command: command!("audit show {}", operation.operation_id).of(self.service).line(),
             operation_id: operation.operation_id,

@@ -2,11 +2,12 @@
 
 use uuid::Uuid;
 
+use crate::domain::change::Action;
 use crate::domain::redact::Redactor;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::window::{Series, Window};
-use crate::store::service::incident::{Affected, Deaths};
+use crate::store::service::incident::{Affected, DeadLetterSeries};
 
 /// The report on one service. A part that is `None` is not known, and `left_out` says why.
 pub struct Incident {
@@ -17,7 +18,7 @@ pub struct Incident {
     pub window: Window,
     /// Whether all services in the database share one dead-letter table.
     pub shared_dead_letters: bool,
-    pub deaths: Option<Deaths>,
+    pub deaths: Option<DeadLetterSeries>,
     pub stuck: Option<Stuck>,
     /// The tables that could be read.
     pub backlog: Vec<(WorkTable, Series)>,
@@ -47,7 +48,7 @@ pub struct ErrorGroup {
     pub signature: Option<String>,
     pub error: String,
     pub count: i64,
-    pub needs_you: i64,
+    pub needs_decision: i64,
     pub first_seen: Instant,
     pub last_seen: Instant,
     pub command: String,
@@ -87,6 +88,13 @@ pub struct Change {
     pub reason: String,
     pub ticket: Option<String>,
     pub command: String,
+}
+
+impl Change {
+    /// A runbook counts its steps as items, and each step that changes something has its own record.
+    pub fn items_changed(&self) -> i64 {
+        if self.action == Action::Runbook.name() { 0 } else { self.done }
+    }
 }
 
 pub struct Task {

@@ -66,7 +66,7 @@ const ERRORS: &[Field<ErrorGroup>] = &[
     Column::new("signature", "the error signature; null if the error has no usable text")
         .shows(|row| row.signature.clone().into()),
     Column::new("count", "dead letters").shows(|row| row.count.into()),
-    Column::new("needs_you", "how many of them need a decision").shows(|row| row.needs_you.into()),
+    Column::new("needs_you", "how many of them need a decision").shows(|row| row.needs_decision.into()),
     Column::new("first_seen", "when the first was dead-lettered").shows(|row| row.first_seen.into()),
     Column::new("last_seen", "when the latest was dead-lettered").shows(|row| row.last_seen.into()),
     Column::new("error", "the error type and message, with ids and numbers removed")
@@ -165,7 +165,7 @@ pub static KIND: Kind<Incident> = Kind {
             .shows(|row| row.customers.as_ref().map(|customers| Rows::of(AFFECTED, &customers.rows)).into()),
         Column::nested("money", "the totals that could be read; left_out lists the others", &MONEY)
             .shows(|row| Rows::of(MONEY, &row.money).into()),
-        Column::nested("changes", "the first 200 changes in the audit log for this period", &CHANGES)
+        Column::nested("changes", "up to 200 changes from this period, the latest of each actor; excludes unattended runs that changed nothing", &CHANGES)
             .shows(|row| row.changes.as_ref().map(|changes| Rows::of(CHANGES, changes)).into()),
         Column::nested("needs", "what currently needs attention, as in `overview`", &NEEDS)
             .shows(|row| row.needs.as_ref().map(|needs| Rows::of(NEEDS, needs)).into()),

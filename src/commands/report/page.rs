@@ -142,7 +142,7 @@ fn timeline(incident: &Incident, clock: Clock) -> Html {
         .changes
         .iter()
         .flatten()
-        .filter(|change| change.done > 0)
+        .filter(|change| change.items_changed() > 0)
         .map(|change| change.started_at)
         .collect();
     let figure = |part: Part, title: &str, about: &str, layers: Vec<Layer<'_>>| {
@@ -196,14 +196,14 @@ fn errors(incident: &Incident, clock: Clock) -> Html {
     let most = errors.rows.iter().map(|group| group.count).max().unwrap_or(0);
     let row = |group: &ErrorGroup| {
         let text = if group.error.is_empty() { "No error text" } else { short_error(&group.error) };
-        let waiting = counted(group.needs_you, "needs a decision", "need a decision");
+        let waiting = counted(group.needs_decision, "needs a decision", "need a decision");
         html!(
             "<li><div><b class='count'>{}</b>{}</div><div><p>{}</p><p class='small'>{}{} to {}{}</p>\
              <code class='command quiet'>{}</code></div></li>\n",
             group.count,
             meter(group.count, most),
             text,
-            (group.needs_you > 0).then(|| html!("<span class='tag warning'>{}</span> ", waiting)),
+            (group.needs_decision > 0).then(|| html!("<span class='tag warning'>{}</span> ", waiting)),
             clock.short(group.first_seen),
             clock.short(group.last_seen),
             group.signature.as_ref().map(|signature| html!(" · signature <code>{}</code>", signature)),

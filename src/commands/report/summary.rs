@@ -1,7 +1,7 @@
 //! The few figures that a report begins with, on the page and in the terminal.
 
 use super::clock::Clock;
-use super::incident::{Incident, Part, Source, Sum};
+use super::incident::{Change, Incident, Part, Source, Sum};
 use crate::domain::tools::text::escape_terminal;
 use crate::view::{short_error, wrap};
 
@@ -67,7 +67,7 @@ pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
     let customers = customers.map(|customers| counted(customers.among, "customer", "customers"));
     let changes = incident.changes.as_ref();
     let items = changes.map(|changes| {
-        counted(changes.iter().map(|change| change.done).sum(), "item changed", "items changed")
+        counted(changes.iter().map(Change::items_changed).sum(), "item changed", "items changed")
     });
     let before = older(incident.backlog.iter().map(|(_, series)| series.before).sum());
     [

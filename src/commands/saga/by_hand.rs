@@ -5,6 +5,7 @@ use serde_json::json;
 
 use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use crate::changes::{self, OneStep};
+use crate::commands::reconcile::refresh_findings;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome};
 use crate::domain::conclusion::{Conclusion, Previewed};
@@ -152,7 +153,7 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
     finish(context, &definition, request.action, repaired).await
 }
 
-/// Records a failed compensation as a finding, and reports the outcome.
+/// Updates the saga's findings, and reports the outcome.
 async fn finish(
     context: &mut Context<'_>,
     definition: &Definition,
@@ -161,6 +162,14 @@ async fn finish(
 ) -> Result<Conclusion> {
     let service = context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?;
     book::failed_compensations(context, definition, &service).await?;
+    if repaired.outcome.result == ItemResult::Done {
+        let saga_id = &repaired.outcome.named;
+        let (found, _) =
+            context.store.read(async |tx| findings::of_saga(tx, &definition.name, saga_id).await).await?;
+        if found.iter().any(Finding::is_open) {
+            refresh_findings(context, definition, &service).await;
+        }
+    }
     let status = repair::status(&[repaired.outcome.result]);
     let settled = Settled { operation_id: repaired.operation_id, outcomes: vec![repaired.outcome] };
     Ok(OneStep::report(context, action, &settled)?.with_status(status))

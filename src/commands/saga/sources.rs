@@ -13,7 +13,7 @@ use crate::flags::ids::text_of;
 use crate::input::ids::{Entry, entries};
 use crate::store::service::sagas;
 
-#[derive(Args, Clone, Debug)]
+#[derive(Args, Clone, Debug, Default)]
 pub struct SagaFlags {
     /// Only sagas of this kind, as named by a `[saga.NAME]` section in the configuration
     #[arg(long = "saga", value_name = "NAME")]

@@ -1,6 +1,6 @@
 //! `whizbang saga stuck`: sagas that are stuck by one of three tests, the longest stuck first.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use clap::Args;
 use clap::builder::PossibleValuesParser;
@@ -11,6 +11,8 @@ use super::pages::{PageCollector, Place};
 use super::sources::{self, SagaFlags};
 use crate::commands::listing::PageFlags;
 use crate::context::Context;
+use crate::domain::invariant::RepairPolicy;
+use crate::domain::printed::{command, quote};
 use crate::domain::saga::stuck::{Judgement, Test};
 use crate::domain::saga::{Definition, Saga, Standing};
 use crate::domain::tools::text::counted;
@@ -40,6 +42,8 @@ struct Counts {
     /// By test and kind of saga.
     unknown: BTreeMap<(Test, String), i64>,
     odd: u64,
+    /// The kinds with stuck sagas that `reconcile` may repair.
+    repairable: BTreeSet<String>,
 }
 
 impl Stuck {
@@ -58,6 +62,9 @@ impl Stuck {
         })
         .await?;
         let count = collector.print(context, &KIND, &counts.summary())?;
+        for name in &counts.repairable {
+            context.next_step("repair them", &command!("reconcile {} --apply", quote(name)));
+        }
         counts.notes(&definitions).iter().for_each(|note| context.console.note(note));
         sources::note_odd(context, counts.odd);
         Ok(if status == ExitStatus::Ok { self.page.status(context, count) } else { status })
@@ -89,6 +96,13 @@ impl Counts {
             return;
         };
         self.stuck += i64::from(!judgement.reasons.is_empty());
+        let is_automatic = definition.repair.is_some_and(|policy| policy != RepairPolicy::Human);
+        if is_automatic
+            && !judgement.reasons.is_empty()
+            && definition.standing(saga) != Standing::CompensationFailed
+        {
+            self.repairable.insert(definition.name.clone());
+        }
         self.slow += i64::from(judgement.slow);
         for reason in &judgement.reasons {
             *self.by_test.entry(reason.test).or_default() += 1;

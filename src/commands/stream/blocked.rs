@@ -26,7 +26,7 @@ use crate::domain::tools::text::first_line;
 use crate::domain::tools::time_input::parse_duration;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
-use crate::flags::filters::judge_for;
+use crate::flags::filters::{judge_for, with_tenant};
 use crate::store::service::health::{self, Extent};
 use crate::store::service::streams::{self, Place};
 use crate::store::{Decoded, ReadTx};
@@ -46,9 +46,13 @@ pub struct Blocked {
     /// Only streams in this table
     #[arg(long = "table", value_enum, value_name = "TABLE")]
     tables: Vec<WorkTable>,
-    /// Only streams with a message that has this value in its metadata, scope or body, such as `scope.t=acme`
+    /// Only streams with a message that has this value in its metadata, scope or body, such as
+    /// `payload.orderNumber=4711`
     #[arg(long = "where", value_name = "PATH=VALUE", conflicts_with = "id")]
     conditions: Vec<WhereClause>,
+    /// Only streams with a message of this tenant
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["id", "oldest"])]
+    tenant: Option<String>,
     /// Only streams whose first waiting message has an error with this verdict (see `whizbang classify`)
     #[arg(long = "verdict", value_enum, value_name = "VERDICT")]
     verdicts: Vec<Verdict>,
@@ -98,8 +102,8 @@ impl Blocked {
             scan_limit: self.scan_limit.map(|limit| limit.min(context.store.limits().statement)),
             hidden_in: None,
         };
-        let mut list =
-            BlockedStreams { filter, conditions: self.conditions, judging, cut: false, all: BTreeMap::new() };
+        let conditions = with_tenant(self.conditions, self.tenant);
+        let mut list = BlockedStreams { filter, conditions, judging, cut: false, all: BTreeMap::new() };
         listing::run(context, &mut list, &self.page).await
     }
 }

@@ -14,7 +14,7 @@ use crate::domain::filter::MessageFilter;
 use crate::domain::judgement::{Judgement, Verdict};
 use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
-use crate::domain::tools::text::first_line;
+use crate::domain::tools::text::{counted, first_line};
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
 use crate::flags::filters::judge_for;
@@ -58,7 +58,7 @@ pub async fn run(
     let mut rows = Vec::new();
     let mut summary = Summary::new();
     let mut dead_letters = 0;
-    let mut gaps = Vec::new();
+    let (mut gaps, mut identities) = (Vec::new(), Vec::new());
     let mut known = false;
     let mut waits = false;
     let mut healthy = true;
@@ -72,7 +72,7 @@ pub async fn run(
         problems,
     } in found
     {
-        explain_id(context, id, &resolved);
+        identities.extend(identity(id, &resolved));
         problems.iter().for_each(|problem| context.console.warn(problem));
         healthy &= problems.is_empty();
         dead_letters += resolved.dead_letters;
@@ -116,19 +116,13 @@ pub async fn run(
         });
     }
     let status = context.emit(&KIND, &rows, &summary)?;
+    identities.iter().for_each(|identity| context.console.note(identity));
     if waits {
-        context.next_step("for a full report to attach to a ticket", &command!("message report {id}"));
+        context.next_step("report for a ticket", &command!("message report {id}"));
     }
     if dead_letters > 0 {
-        let letters = if dead_letters == 1 {
-            "1 dead letter".to_owned()
-        } else {
-            format!("{dead_letters} dead letters")
-        };
-        context.console.note(&format!(
-            "the stream has {letters} that did not run, and later messages run anyway; run {} to see the stream in order",
-            command!("stream show {id}")
-        ));
+        let letters = counted(dead_letters, "dead letter", "dead letters");
+        context.next_step(&format!("the stream also has {letters}"), &command!("stream show {id}"));
     }
     Ok(status)
 }
@@ -154,7 +148,7 @@ async fn examine(
     Ok(StreamDiagnosis { service, resolved, lanes, gaps, known, problems: checkup.notes })
 }
 
-/// Lines that explain why a stream's messages wait in this table and what would free them.
+/// Lines that explain why a stream's messages wait in this table and the best way to free them.
 ///
 /// Empty if nothing is in the way. A message named by its own id is explained even if it holds up no other.
 pub async fn advice(
@@ -171,13 +165,18 @@ pub async fn advice(
         found.lanes.iter().map(|(lane, _)| lane).filter(|lane| in_the_way(lane) || is_about(lane, id));
     Ok(lanes
         .flat_map(|lane| {
-            let remedies = useful(lane).into_iter();
-            let cures = remedies.filter_map(|remedy| Some((remedy, remedy.command.clone()?)));
-            let cures =
-                cures.flat_map(|(remedy, command)| [format!("{}: {}", remedy.name, remedy.effect), command]);
-            [Some(lane.verdict.clone()), lane.why.clone()].into_iter().flatten().chain(cures)
+            let best: Vec<_> =
+                useful(lane).into_iter().filter(|remedy| remedy.command.is_some()).take(1).collect();
+            [Some(lane.verdict.clone()), lane.why.clone()].into_iter().flatten().chain(choices(&best))
         })
         .collect())
+}
+
+/// A line for each remedy, followed by its command.
+fn choices(remedies: &[&Remedy]) -> Vec<String> {
+    let lines =
+        |remedy: &&Remedy| [Some(format!("{}: {}", remedy.name, remedy.effect)), remedy.command.clone()];
+    remedies.iter().flat_map(lines).flatten().collect()
 }
 
 /// Whether this message is the subject of the lane's diagnosis.
@@ -218,11 +217,8 @@ async fn judged(
 }
 
 /// If the id is not a stream's, says what it is and which stream it belongs to.
-fn explain_id(context: &mut Context<'_>, id: Uuid, resolved: &Resolved) {
-    if resolved.is_stream {
-        return;
-    }
-    let Some(source) = &resolved.source_table else { return };
+fn identity(id: Uuid, resolved: &Resolved) -> Option<String> {
+    let source = resolved.source_table.as_ref().filter(|_| !resolved.is_stream)?;
     let what = match (resolved.dead_letter_id, source.as_str()) {
         (Some(dead), _) if dead == id => "a dead letter".to_owned(),
         (Some(_), _) => "a dead-lettered message".to_owned(),
@@ -237,7 +233,7 @@ fn explain_id(context: &mut Context<'_>, id: Uuid, resolved: &Resolved) {
         Some(stream) => format!("in stream {stream}"),
         None => "without a stream, so it neither waits for nor blocks other messages".to_owned(),
     };
-    context.console.note(&format!("{id} is {what} {stream}"));
+    Some(format!("this id is {what}, {stream}"))
 }
 
 /// The remedies worth showing. If the message neither fails nor blocks others, only those that make it run sooner.
@@ -337,12 +333,9 @@ const REMEDIES: &[Field<Remedy>] = &[
         .shows(|remedy| remedy.command.clone().into()),
 ];
 
-const CHOICES: &[Field<Remedy>] = &[
-    Column::new("remedy", "the recommended remedy").shows(|remedy| remedy.name.into()),
-    Column::new("what_happens", "effect on the message and the messages behind it")
-        .whole()
-        .shows(|remedy| remedy.effect.clone().into()),
-];
+const CHOICES: &[Field<String>] = &[Column::new("choice", "a remedy and its effect, or its command")
+    .whole()
+    .shows(|line| line.as_str().into())];
 
 const COMMANDS: &[Field<String>] = &[Column::new("command", "commands that apply the remedies")
     .whole()
@@ -361,7 +354,6 @@ static BRIEF: Brief = Brief {
         "notes",
         "further_blockers",
         "what_you_can_do",
-        "commands",
     ],
 };
 
@@ -371,7 +363,7 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
     doc: "One queue of a stream: its outbox, its inbox, or its items for one perspective",
     columns: &[
         InService::SERVICE,
-        Column::new("verdict", "status, in one sentence")
+        Column::new("verdict", "status, in one sentence").headline()
             .shows(|lane| lane.diagnosis.verdict.clone().into()),
         Column::new("why", "why the row isn't running, in one sentence")
             .shows(|lane| lane.diagnosis.why.clone().into()),
@@ -379,6 +371,7 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
             "asked",
             "status of the message you asked about, if the verdict is about a different message",
         )
+        .labelled("Your message")
         .shows(|lane| lane.diagnosis.asked.clone().into()),
         Column::new("stream_id", "stream id").shows(|lane| lane.stream.into()),
         Column::new("table", "outbox, inbox or perspective")
@@ -473,13 +466,14 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
         .needs(Lookup::Verdict)
         .shows(|lane| rows_or_null(REMEDIES, &lane.diagnosis.remedies)),
         Column::nested("what_you_can_do", "remedies that would have an effect", &CHOICES).drawn().needs(Lookup::Verdict)
-            .shows(|lane| rows_or_null(CHOICES, useful(&lane.diagnosis))),
-        Column::nested("commands", "commands that apply the remedies", &COMMANDS).drawn().needs(Lookup::Verdict)
+            .shows(|lane| rows_or_null(CHOICES, choices(&useful(&lane.diagnosis)))),
+        Column::nested("commands", "commands that apply the remedies", &COMMANDS).drawn().wide().needs(Lookup::Verdict)
             .shows(|lane| rows_or_null(COMMANDS, lane.commands())),
         Column::new(
             "error_verdict",
             "recommended action for its error (see `classify`): retry, compensate, quarantine, probe or page; null if nothing has failed",
         )
+        .labelled("Error advice")
         .needs(Lookup::Verdict)
         .shows(|lane| verdict_cell(lane.judgement.as_ref())),
         Column::new("error_rule", "rule that decided error_verdict")

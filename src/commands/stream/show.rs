@@ -19,6 +19,7 @@ use crate::domain::tools::json_path::WhereClause;
 use crate::domain::tools::text::first_line;
 use crate::domain::work_row::WorkRow;
 use crate::error::{ExitStatus, Result};
+use crate::flags::filters::with_tenant;
 use crate::flags::ids::status_of_shown;
 use crate::store::service::streams::{self, Entry, EntryContent, EntryKey, Subject};
 use crate::store::{Decoded, ReadTx};
@@ -30,12 +31,15 @@ const MOST_MATCHES: i64 = 1_000;
 #[derive(Args, Clone, Debug)]
 pub struct Show {
     /// The stream, or a message, event or dead letter in it
-    #[arg(value_name = "ID", value_parser = parse_uuid, required_unless_present = "conditions")]
+    #[arg(value_name = "ID", value_parser = parse_uuid, required_unless_present_any = ["conditions", "tenant"])]
     id: Option<Uuid>,
-    /// Only messages with this value in their metadata, scope or body, such as `scope.t=acme`; without ID, show
-    /// each matching stream in full
+    /// Only messages with this value in their metadata, scope or body, such as `payload.orderNumber=4711`;
+    /// without ID, show each matching stream in full
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
+    /// Only messages of this tenant; without ID, show each matching stream in full
+    #[arg(long, value_name = "NAME")]
+    tenant: Option<String>,
     #[command(flatten)]
     page: PageFlags,
 }
@@ -44,7 +48,7 @@ impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let mut list = StreamRows {
             id: self.id,
-            conditions: self.conditions,
+            conditions: with_tenant(self.conditions, self.tenant),
             notes: BTreeSet::new(),
             known: false,
             blocking: None,

@@ -66,7 +66,11 @@ impl Watch {
     }
 
     fn options(self, context: &Context<'_>) -> CheckOptions {
-        CheckOptions { streams: WORST, ..CheckOptions::of(context, self.min_attempts) }
+        CheckOptions {
+            streams: WORST,
+            dead_letters_by_hour: context.console.layout().is_for_people(),
+            ..CheckOptions::of(context, self.min_attempts)
+        }
     }
 
     fn pause(self, took: Duration) -> Duration {

@@ -58,7 +58,7 @@ impl Binaries {
         Some(Self { folder: target.unwrap_or(folder).to_path_buf() })
     }
 
-    /// Path of the program `name`, which need not exist.
+    /// Path of whizbang `name`, which need not exist.
     pub fn program(&self, name: &str) -> PathBuf {
         self.folder.join(name)
     }

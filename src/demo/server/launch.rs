@@ -14,7 +14,7 @@ use super::pid_file::PidFile;
 use super::{Listen, POLL, SUPERUSER, ServerSpec, data_dir, folder_error, log_file};
 use crate::error::{Error, ExitStatus, Result};
 
-/// The time limit for a start. Recovery after a crash takes some seconds on a busy machine.
+/// The timeout for a start. Recovery after a crash takes some seconds on a busy machine.
 const START_LIMIT: Duration = Duration::from_secs(60);
 /// The number in the socket's name when TCP is off.
 const SOCKET_PORT: u16 = 5432;

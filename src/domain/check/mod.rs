@@ -143,7 +143,7 @@ impl Measured {
     }
 }
 
-/// The numbers by label, for the record of an acknowledgement.
+/// The numbers by label, for the audit log of an acknowledgement.
 pub fn numbers(measured: &[Measured]) -> BTreeMap<String, f64> {
     measured.iter().filter_map(|one| Some((one.label.clone(), one.value.number()?))).collect()
 }

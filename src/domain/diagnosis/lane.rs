@@ -56,7 +56,7 @@ pub enum Standing {
     Waiting,
     /// Nothing is wrong.
     Moving,
-    /// The lane could not be examined within the time limit.
+    /// The lane could not be examined within the timeout.
     Unknown,
 }
 

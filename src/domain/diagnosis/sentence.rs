@@ -77,6 +77,9 @@ pub(super) fn verdict(lane: &Diagnosed, around: &Circumstances) -> String {
             format!("{name} is not stuck: other messages bypass {id}, which {short}{needs}")
         }
         Standing::Stalled => format!("{name} is stuck (needs attention): {id} {short}"),
+        _ if matches!(cause, Cause::Unclaimed(_)) => {
+            format!("{name} is delayed: {id} {short}; it was stored {}", facts.row.created_at.ago(now))
+        }
         Standing::Moving if cause == &Cause::NotBlocked && !has_no_attempts_left(facts) => {
             format!("{name} is not stuck: {first} is next to run")
         }

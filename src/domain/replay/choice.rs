@@ -43,7 +43,7 @@ pub struct Choice {
     pub given_up: Vec<Rc<DeadLetter>>,
     /// A newer unrecovered dead letter of the same message and source table.
     pub newer: Option<Uuid>,
-    /// A newer dead letter of the same message that was recovered, which means that the message was put back after this
+    /// A newer dead letter of the same message that was recovered, which means that the message was requeued after this
     /// one failed.
     pub recovered_since: Option<Uuid>,
 }
@@ -68,7 +68,7 @@ pub fn only_by_service(rules: RecoveryRules, letter: &DeadLetter) -> bool {
 pub enum Rivalry {
     /// The message could also run from the other dead letter.
     Unrecovered,
-    /// The message was put back from the other dead letter after this one failed.
+    /// The message was requeued from the other dead letter after this one failed.
     RecoveredSince,
 }
 

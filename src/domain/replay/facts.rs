@@ -66,7 +66,7 @@ pub struct Details {
     pub unique_holder: Option<Uuid>,
     /// The work row as it was when one of our operations promoted it.
     pub before: Option<BeforeImage>,
-    /// Its schedule before it died, if known. Infinity if it was parked.
+    /// Its schedule before it was dead-lettered, if known. Infinity if it was parked.
     pub scheduled_for: Option<Instant>,
     /// The message was waiting to be grouped when it was dead-lettered.
     pub coalescing: bool,

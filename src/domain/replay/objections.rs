@@ -20,9 +20,6 @@ use crate::domain::tools::instant::Instant;
 
 /// Allows a dead letter that may belong to another service.
 pub const ASSUME_OWN: &str = "--assume-own";
-/// The warning that the receiver may drop the message as a duplicate.
-pub const MAY_BE_DROPPED: &str =
-    "the receiver may ignore it, because it drops ids it has already seen (within 30 days by default)";
 /// The number of redeliveries at which the service's poison detector may act (facts §1.12).
 const MANY_OBSERVATIONS: i32 = 3;
 
@@ -36,7 +33,7 @@ pub struct Rules {
     pub reset_observations: bool,
     /// The server's time.
     pub now: Instant,
-    /// Era D: an inbox row without a stream may wait for ever (facts §4).
+    /// Era D: an inbox row without a stream may wait indefinitely (facts §4).
     pub split_inbox: bool,
     /// The service's own recovery puts messages back, and stays linked to them (facts §3.1, era E).
     pub follows_message: bool,
@@ -55,7 +52,7 @@ pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec
         found.extend(rerun::objections(&facts.evidence, Route::Replay));
     }
     found.extend(destination(facts, restoration, rules));
-    if rules.follows_message && unrecovered(&facts.choice.chosen.letter) && was_put_back(facts) {
+    if rules.follows_message && unrecovered(&facts.choice.chosen.letter) && was_requeued(facts) {
         found.push(has_run(facts.table));
     }
     found.extend(owner(facts, rules));
@@ -166,7 +163,7 @@ pub fn has_run(table: Option<WorkTable>) -> Objection {
 ///
 /// The status is no guide: a sweep resets it to pending while the message waits, and the service then holds the dead
 /// letter once its tries are used up (facts §7).
-fn was_put_back(facts: &Facts) -> bool {
+fn was_requeued(facts: &Facts) -> bool {
     let (choice, details) = (&facts.choice, &facts.details);
     details.tried && may_have_run(facts) && choice.newer.is_none() && choice.recovered_since.is_none()
 }
@@ -315,7 +312,7 @@ pub fn overtaken(place: Place) -> Option<Objection> {
     }
 }
 
-/// Describes what delayed the row before it died. A replay does not restore that.
+/// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
 fn former_delay(details: &Details, rules: Rules) -> Option<String> {
     let what = match details.scheduled_for {
         _ if details.coalescing => "it was waiting to be grouped".to_owned(),
@@ -354,16 +351,17 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
         ));
     }
     match facts.table {
-        Some(WorkTable::Outbox) => sentences.push(MAY_BE_DROPPED.to_owned()),
-        Some(WorkTable::Inbox) if rules.follows_message && !facts.handed_over => {
-            sentences
-                .push("it loses its position in the stream and goes behind any waiting messages".to_owned());
-        }
-        Some(WorkTable::Inbox) if facts.stream_id.is_none() && rules.split_inbox => sentences.push(
-            "it has no stream, so it won't be claimed while another instance owns any stream; if that \
+        Some(WorkTable::Inbox)
+            if facts.stream_id.is_none()
+                && rules.split_inbox
+                && (facts.handed_over || !rules.follows_message) =>
+        {
+            sentences.push(
+                "it has no stream, so it won't be claimed while another instance owns any stream; if that \
              continues, it will be deleted"
-                .to_owned(),
-        ),
+                    .to_owned(),
+            )
+        }
         Some(WorkTable::Perspective) => {
             match details.cursor {
                 Cursor::Past => sentences
@@ -401,9 +399,10 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     {
         sentences.push("the service will add its event to the event store, which can't be undone".to_owned());
     }
-    if !restoration.inferred.is_empty() {
-        sentences
-            .push(format!("copied from other messages of its type: {}", restoration.inferred.join(", ")));
+    // The event flag has its own warning.
+    let copied: Vec<&str> = restoration.inferred.iter().copied().filter(|name| *name != "is_event").collect();
+    if !copied.is_empty() {
+        sentences.push(format!("copied from other messages of its type: {}", copied.join(", ")));
     }
     sentences
 }

@@ -21,11 +21,6 @@ impl Restoration {
     pub fn truly_lost(&self) -> impl Iterator<Item = &'static str> {
         self.lost.iter().copied().filter(|name| !NEW.contains(name))
     }
-
-    /// The columns that get new values.
-    pub fn renewed(&self) -> impl Iterator<Item = &'static str> {
-        self.lost.iter().copied().filter(|name| NEW.contains(name))
-    }
 }
 
 /// Works out which columns can be restored. `has_priority` says whether the table has that column.

@@ -14,7 +14,7 @@ pub const REPAIR_KEY: &str = "{repair_key}";
 /// The placeholder for the saga version that a repair is based on.
 pub const VERSION: &str = "{version}";
 
-/// A statement or a command, with its time limit.
+/// A statement or a command, with its timeout.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Call {
     pub what: Callee,
@@ -48,7 +48,7 @@ pub enum InvalidArgument {
 
 /// Fills in a command's arguments for one saga. `places` holds further placeholders, such as [`REPAIR_KEY`].
 ///
-/// Fails if the program could misread the id.
+/// Fails if whizbang could misread the id.
 pub fn arguments(
     command: &[String],
     saga_id: &str,

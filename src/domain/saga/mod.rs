@@ -28,7 +28,7 @@ pub struct Definition {
     pub name: String,
     /// The query that returns one row per saga.
     pub query: String,
-    /// The time limit of each query. `None` uses the general statement timeout.
+    /// The timeout of each query. `None` uses the general statement timeout.
     pub timeout: Option<Duration>,
     /// The states in which a saga has ended.
     pub terminal: Vec<String>,

@@ -144,6 +144,27 @@ impl FromStr for ErrorSignature {
     }
 }
 
+/// Names a group of errors: their signature, or `none` for messages without an error text.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct ErrorGroupKey(pub Option<ErrorSignature>);
+
+impl fmt::Display for ErrorGroupKey {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Some(signature) => signature.fmt(f),
+            None => f.pad("none"),
+        }
+    }
+}
+
+impl FromStr for ErrorGroupKey {
+    type Err = InvalidSignature;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        if text == "none" { Ok(Self(None)) } else { text.parse().map(Some).map(Self) }
+    }
+}
+
 impl Serialize for ErrorSignature {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         serializer.collect_str(self)

@@ -35,6 +35,39 @@ pub fn parse_uuid(word: &str) -> Result<Uuid, MalformedId> {
     Uuid::try_parse(text).map_err(|_| malformed())
 }
 
+/// The beginning or the end of a UUID: at least eight hexadecimal digits, with or without dashes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ShortId {
+    /// In lower case.
+    digits: String,
+}
+
+impl ShortId {
+    const MIN_DIGITS: usize = 8;
+
+    /// Returns `None` for any other word, including a whole id.
+    pub fn parse(word: &str) -> Option<Self> {
+        let digits = word.replace('-', "").to_ascii_lowercase();
+        let is_hex = digits.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_short = (Self::MIN_DIGITS..32).contains(&digits.len());
+        (is_hex && is_short && !word.starts_with('-')).then_some(Self { digits })
+    }
+
+    /// The `LIKE` patterns for a UUID in its usual spelling that begins, or ends, with these digits.
+    pub fn patterns(&self) -> [String; 2] {
+        let digits = &self.digits;
+        [format!("{digits:_<32}"), format!("{digits:_>32}")].map(|mut pattern| {
+            [20, 16, 12, 8].into_iter().for_each(|at| pattern.insert(at, '-'));
+            pattern
+        })
+    }
+
+    pub fn matches(&self, id: Uuid) -> bool {
+        let whole = id.simple().to_string();
+        whole.starts_with(&self.digits) || whole.ends_with(&self.digits)
+    }
+}
+
 /// Milliseconds since 1970 inside a version 7 UUID; `None` for other versions.
 ///
 /// It says when the id was made, not when the row was stored (facts §6.23).
@@ -74,6 +107,22 @@ mod tests {
         }
         let error = parse_uuid("\u{1b}[2J\0").unwrap_err();
         assert_eq!(error.to_string(), "not an id: `\\u{1b}[2J\\0`");
+    }
+
+    #[test]
+    fn a_short_id_has_at_least_eight_digits_from_either_end() {
+        let id = Uuid::parse_str(ID).unwrap();
+        for word in ["01980c7e", "01980C7E-3f5a", "456789ab", "8a2b-0123456789ab"] {
+            assert!(ShortId::parse(word).unwrap().matches(id), "{word}");
+        }
+        assert!(!ShortId::parse("3f5a7c11").unwrap().matches(id));
+        for word in ["56789ab", "-456789ab", "456789ag", ID] {
+            assert_eq!(ShortId::parse(word), None, "{word}");
+        }
+        assert_eq!(
+            ShortId::parse("0123456789").unwrap().patterns(),
+            ["01234567-89__-____-____-____________", "________-____-____-____-__0123456789"]
+        );
     }
 
     #[test]

@@ -62,7 +62,7 @@ impl WhereClause {
     /// A hint for an empty result, because a wrong path prefix looks the same as no match.
     pub fn note_when_nothing_found(conditions: &[Self]) -> Option<&'static str> {
         (!conditions.is_empty()).then_some(
-            "nothing contains these values; a --where path starts at the top level of the metadata, scope or body (`t=acme`, `payload.orderNumber=4711`), or names one of them first (`scope.t=acme`)",
+            "no message has these values; --tenant and --where are case-sensitive, and a --where path looks like `payload.orderNumber=4711` or `scope.user=ada`",
         )
     }
 }

@@ -102,7 +102,7 @@ pub async fn run(
     end(context, task, &key, &request, false, &attempted).await
 }
 
-/// Carries out a repair that a second person has approved.
+/// Carries out a repair that an approver has approved.
 ///
 /// A refusal before the repair has started is a conflict (6): nothing has changed, and the approval stays valid.
 /// Without an approval it fails with declined (5).

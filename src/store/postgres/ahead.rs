@@ -14,10 +14,10 @@ use super::read::ReadTx;
 use super::statement::{Statement, Wire};
 use crate::error::{ExitStatus, Result};
 
-/// The time limit for queries whose result is useful but optional.
+/// The timeout for queries whose result is useful but optional.
 pub(in crate::store) const IN_TIME: Duration = Duration::from_millis(500);
 
-/// Ends the savepoint `within`, and with it the time limits and failures since it was set.
+/// Ends the savepoint `within`, and with it the timeouts and failures since it was set.
 pub(in crate::store) const LEAVE_SAVEPOINT: &str = "ROLLBACK TO SAVEPOINT within; RELEASE SAVEPOINT within";
 
 type Answer = Result<Reply, sqlx::Error>;
@@ -72,7 +72,7 @@ impl ReadTx<'_> {
         Some(answers.map(reply).collect())
     }
 
-    /// Runs statements with a time limit for each (half a second by default). One that times out yields `None`.
+    /// Runs statements with a timeout for each (half a second by default). One that times out yields `None`.
     pub(in crate::store) async fn batch_within<const N: usize>(
         &mut self,
         doing: &str,

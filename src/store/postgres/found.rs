@@ -9,7 +9,7 @@ pub struct Capabilities {
     pub service: String,
     /// Every schema of the database that has wh_outbox.
     pub services: Vec<String>,
-    /// Unqualified table names, with their columns for those tables where the program adapts to them.
+    /// Unqualified table names, with their columns for those tables where whizbang adapts to them.
     pub tables: BTreeMap<String, BTreeSet<String>>,
     /// The rows of each table according to the statistics, which may be old.
     pub estimated_rows: BTreeMap<String, i64>,

@@ -30,7 +30,7 @@ queries! {
     SETTINGS = [sql!("postgres/session/settings.sql")];
 }
 
-/// Time limits of the connection and of each statement.
+/// Timeouts of the connection and of each statement.
 #[derive(Clone, Copy, Debug)]
 pub struct Limits {
     /// How long to wait for the connection.

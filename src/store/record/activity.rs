@@ -33,7 +33,7 @@ pub struct OperationCount {
     pub failed: i64,
 }
 
-/// Counts the operations on the service. Returns `None` if our record is not readable.
+/// Counts the operations on the service. Returns `None` if the audit log is not readable.
 pub async fn operations(tx: &mut ReadTx<'_>) -> Result<Option<Vec<OperationCount>>> {
     if !tx.capabilities().operations_readable {
         return Ok(None);
@@ -60,7 +60,7 @@ pub struct OpenOperation {
     pub pending: i64,
 }
 
-/// Lists planned and running operations, latest first. Returns `None` if our record is not readable.
+/// Lists planned and running operations, latest first. Returns `None` if the audit log is not readable.
 pub async fn open_operations(tx: &mut ReadTx<'_>, limit: i64) -> Result<Option<Vec<OpenOperation>>> {
     if !tx.capabilities().operations_readable {
         return Ok(None);

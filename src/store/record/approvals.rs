@@ -1,4 +1,4 @@
-//! Dual control: operations that wait for a second person's approval.
+//! Dual control: operations that wait for approval.
 //!
 //! Our schema (migration 0008) decides what needs approval and whether it was given, so bypassing this program does not
 //! bypass the policy.
@@ -25,7 +25,7 @@ queries! {
         FROM whizbang_operator.policy AS p
         ORDER BY p.action = 'any', p.action, p.environment"];
 
-    // Whether the policy wants a second person for one item.
+    // Whether the policy requires approval for one item.
     // $1 action  $2 what the profile calls the environment
     NEEDED = ["SELECT whizbang_operator.needs_approval($1, $2, 1) AS needed"];
 
@@ -64,7 +64,7 @@ queries! {
     DECIDE = ["SELECT whizbang_operator.decide_operation($1, $2, $3, $4) AS sequence"];
 }
 
-/// Describes operations that need a second person's approval. Only the policy's owner may change rules.
+/// Describes operations that need approval. Only the policy's owner may change rules.
 #[derive(Clone, Debug, FromRow, PartialEq, Eq)]
 pub struct Rule {
     /// `any` matches every action on messages.
@@ -106,7 +106,7 @@ pub async fn drop_rule(tx: &mut AuditedTx<'_>, action: &str, environment: &str) 
     tx.execute("remove the rule", take).await.map(drop)
 }
 
-/// A second person's decision on a plan.
+/// An approver's decision on a plan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "kebab-case")]
 pub enum Decision {

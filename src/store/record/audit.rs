@@ -53,6 +53,10 @@ pub struct OperationFilter {
     pub target: Option<Uuid>,
     pub ticket: Option<Glob>,
     pub states: Vec<String>,
+    /// Selects only, or all but, the unattended runs that changed nothing.
+    pub idle: Option<bool>,
+    /// Takes the newest operations of each actor in turn, instead of the newest overall.
+    pub fair_to_actors: bool,
 }
 
 /// An operation as it was recorded.
@@ -122,7 +126,9 @@ pub async fn list(
         .bind(filter.target)
         .bind(filter.ticket.as_ref().map(Glob::to_like))
         .bind(any(filter.states.clone()))
-        .bind(order == TimeOrder::Newest);
+        .bind(order == TimeOrder::Newest)
+        .bind(filter.idle)
+        .bind(filter.fair_to_actors);
     tx.rows("list the operations", list).await
 }
 

@@ -1,7 +1,7 @@
 //! Runs the operators' own SQL from the configuration file, which uses tables that only their service has.
 //!
 //! This is the only SQL that we do not declare. Each query is a single statement in a read-only transaction
-//! with its own time limit, and errors are attributed to that query. Only the effect of a repair may write.
+//! with its own timeout, and errors are attributed to that query. Only the effect of a repair may write.
 
 use std::collections::BTreeMap;
 use std::error::Error as _;

@@ -18,9 +18,9 @@ queries! {
     COLUMNS = [sql!("service/dead_letters/columns.sql")], needs: ["wh_dead_letters"];
 
     // Counts the dead letters that pass the filter.
-    // $18 only these ids (null: all)
+    // $20 only these ids (null: all)
     COUNT = [PASSING, "
-        SELECT count(*) AS count FROM passing AS d WHERE $18::uuid[] IS NULL OR d.dead_letter_id = ANY ($18)"],
+        SELECT count(*) AS count FROM passing AS d WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)"],
         needs: ["wh_dead_letters"];
 
     // Fails if the table cannot store a value of the JSON object $1.

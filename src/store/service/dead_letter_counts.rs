@@ -4,19 +4,18 @@ use sqlx::FromRow;
 
 use super::dead_letters::ERROR_TEXT;
 use super::filters::{self, FilterContext};
-use super::fragments::{NEEDS_YOU, PASSING};
+use super::fragments::{NEEDS_DECISION, PASSING};
 use super::judged;
 use super::parts;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::histogram::age_bounds;
-use crate::domain::recovery_policy::recoveries;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::lenient::LossyText;
 use crate::store::postgres::read::ReadTx;
 
 queries! {
-    HISTOGRAM = [PASSING, NEEDS_YOU, sql!("service/dead_letters/histogram.sql")], needs: ["wh_dead_letters"];
+    HISTOGRAM = [PASSING, NEEDS_DECISION, sql!("service/dead_letters/histogram.sql")], needs: ["wh_dead_letters"];
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
@@ -51,8 +50,8 @@ pub struct Counted {
     #[sqlx(try_from = "LossyText")]
     pub error: Option<String>,
     pub count: i64,
-    /// How many need a person: they are undecided, and the service will not recover them.
-    pub needs_you: i64,
+    /// How many need a decision: they are undecided, and the service will not recover them.
+    pub needs_decision: i64,
     pub oldest: Option<Instant>,
     pub newest: Option<Instant>,
     /// The number of groups, including those beyond the limit.
@@ -79,8 +78,6 @@ pub async fn count(
     let sql = HISTOGRAM;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
     let count = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
-        .bind(tx.capabilities().recovery().follows_message)
-        .bind(recoveries())
         .bind(by.word())
         .bind(age_bounds(tx.now()))
         .bind(with_errors)

@@ -10,13 +10,12 @@ use uuid::Uuid;
 
 use super::dead_letters::ERROR_TEXT;
 use super::filters::{self, FilterContext};
-use super::fragments::{NEEDS_YOU, PASSING};
+use super::fragments::{NEEDS_DECISION, PASSING};
 use super::judged::{self, Admitted};
 use super::parts::{self, Part};
 use crate::domain::dead_letter::is_build;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::judgement::Verdict;
-use crate::domain::recovery_policy::recoveries;
 use crate::domain::signature::{ErrorSignature, ShapeCache, exception_type, signature};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
@@ -25,25 +24,25 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 
 queries! {
-    // Lists distinct error texts, so that the program can compute their signatures.
-    // $18 length of the error text
+    // Lists distinct error texts, so that whizbang can compute their signatures.
+    // $20 length of the error text
     ERROR_TEXTS = [PASSING, "
-        SELECT DISTINCT left(d.error_text, $18) AS text FROM passing AS d WHERE d.error_text IS NOT NULL"],
+        SELECT DISTINCT left(d.error_text, $20) AS text FROM passing AS d WHERE d.error_text IS NOT NULL"],
         needs: ["wh_dead_letters"];
 
     FIRSTS = [PASSING, sql!("service/dead_letters/firsts.sql")], needs: ["wh_dead_letters"];
     GENERATIONS = [sql!("service/dead_letters/generations.sql")], needs: ["wh_dead_letters"];
-    GROUPS = [PASSING, NEEDS_YOU, sql!("service/dead_letters/groups.sql")], needs: ["wh_dead_letters"];
+    GROUPS = [PASSING, NEEDS_DECISION, sql!("service/dead_letters/groups.sql")], needs: ["wh_dead_letters"];
 }
 
-/// Dead letters that died of the same error.
+/// Dead letters that failed with the same error.
 #[derive(Clone, Debug)]
 pub struct Group {
     /// `None` if the error text is uninformative.
     pub signature: Option<ErrorSignature>,
     pub count: i64,
-    /// How many need a person: they are undecided, and the service will not recover them.
-    pub needs_you: i64,
+    /// How many need a decision: they are undecided, and the service will not recover them.
+    pub needs_decision: i64,
     pub streams: i64,
     pub oldest: Instant,
     pub newest: Instant,
@@ -104,7 +103,7 @@ struct Generation {
 struct GroupRow {
     number: Option<i32>,
     count: i64,
-    needs_you: i64,
+    needs_decision: i64,
     streams: i64,
     oldest: Instant,
     newest: Instant,
@@ -205,8 +204,6 @@ pub async fn groups(
     let (hashes, numbers): (Vec<i64>, Vec<i32>) = numbers.into_iter().unzip();
     let sql = GROUPS;
     let groups = filters::dead_letters(sql, filter, &admitted, FilterContext::by(tx))
-        .bind(tx.capabilities().recovery().follows_message)
-        .bind(recoveries())
         .bind(hashes)
         .bind(numbers)
         .bind(ERROR_TEXT)
@@ -222,7 +219,7 @@ pub async fn groups(
         found.groups.push(Group {
             signature,
             count: row.count,
-            needs_you: row.needs_you,
+            needs_decision: row.needs_decision,
             streams: row.streams,
             oldest: row.oldest,
             newest: row.newest,

@@ -1,4 +1,4 @@
-//! Dead letter totals from a single scan: by status, reason and time, and how many need a person.
+//! Dead letter totals from a single scan: by status, reason and time, and how many need an operator.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -53,7 +53,7 @@ pub struct DeadLetterTotals {
     rules: RecoveryRules,
 }
 
-/// Counts the dead letters, optionally only those that died `within` a recent period. Set `by_hour` to use
+/// Counts the dead letters, optionally only those that were dead-lettered `within` a recent period. Set `by_hour` to use
 /// [`DeadLetterTotals::by_hour`].
 pub async fn count(tx: &mut ReadTx<'_>, within: Option<Duration>, by_hour: bool) -> Result<DeadLetterTotals> {
     const DOING: &str = "count the dead letters";
@@ -110,21 +110,25 @@ impl DeadLetterTotals {
         self.sum(|bucket| is_undecided(bucket.next))
     }
 
-    pub fn undecided_of(&self, reason: FailureReason) -> i64 {
-        self.sum(|bucket| is_undecided(bucket.next) && bucket.reason == reason)
+    /// How many undecided dead letters the service will recover by itself.
+    pub fn retried_automatically(&self) -> i64 {
+        self.sum(|bucket| bucket.comes_back)
     }
 
-    /// How many undecided dead letters the service will recover by itself, and when the next is due.
-    pub fn coming_back(&self) -> (i64, Option<Instant>) {
-        let due =
-            self.buckets.iter().filter(|bucket| bucket.comes_back).filter_map(|bucket| match bucket.next {
-                Next::Service(at) => at,
-                _ => None,
-            });
-        (self.sum(|bucket| bucket.comes_back), due.min())
+    /// Counts what `--status needs-decision` finds.
+    pub fn needing_decision(&self) -> i64 {
+        self.undecided() - self.retried_automatically()
     }
 
-    /// How many died in each of the last [`HOURS`] hours, the oldest first.
+    /// Counts what `--status held-by-operator` finds, and says when the oldest was dead-lettered.
+    pub fn held_by_operators(&self) -> Option<(i64, Instant)> {
+        let is_held = |bucket: &Bucket| bucket.next == Next::Held;
+        let oldest =
+            self.buckets.iter().filter(|bucket| is_held(bucket)).map(|bucket| bucket.oldest).min()?;
+        Some((self.sum(is_held), oldest))
+    }
+
+    /// How many were dead-lettered in each of the last [`HOURS`] hours, the oldest first.
     pub fn by_hour(&self) -> [i64; HOURS] {
         let mut hours = [0; HOURS];
         for bucket in &self.buckets {
@@ -135,7 +139,7 @@ impl DeadLetterTotals {
         hours
     }
 
-    /// When the last one died.
+    /// When the last one was dead-lettered.
     pub fn last(&self) -> Option<Instant> {
         self.buckets.iter().map(|bucket| bucket.newest).max()
     }
@@ -170,7 +174,6 @@ struct BucketRow {
     count: i64,
     oldest: Instant,
     newest: Instant,
-    due_at: Instant,
 }
 
 impl FromRow<'_, PgRow> for BucketRow {
@@ -186,21 +189,13 @@ impl FromRow<'_, PgRow> for BucketRow {
             count: row.try_get("count")?,
             oldest: row.try_get("oldest")?,
             newest: row.try_get("newest")?,
-            due_at: row.try_get("due_at")?,
         })
     }
 }
 
 impl BucketRow {
     fn judged(self, rules: RecoveryRules) -> Bucket {
-        let next = Next::of(
-            self.status,
-            self.disposition,
-            self.recovered,
-            &self.source_table,
-            Some(self.due_at),
-            rules,
-        );
+        let next = Next::of(self.status, self.disposition, self.recovered, &self.source_table, None, rules);
         let step = next_step(self.reason, self.recovery_attempts);
         let comes_back = matches!((next, step), (Next::Service(_), PolicyStep::Recover { .. }));
         Bucket {

@@ -29,7 +29,7 @@ queries! {
     BY_ID = [sql!("service/dead_letters/by_id.sql")], needs: ["wh_dead_letters"];
     CANDIDATES = [ASKED, sql!("service/replay/candidates.sql")], needs: ["wh_dead_letters"];
     BACK_IN_WORK = [sql!("service/dead_letters/back_in_work.sql")], needs: ["wh_dead_letters"];
-    PUT_BACK = [sql!("service/dead_letters/put_back.sql")],
+    REQUEUED = [sql!("service/dead_letters/put_back.sql")],
         needs: ["wh_dead_letters", "wh_outbox.recovered_from_dead_letter_id", "wh_inbox_state"];
 
     // The dead letters among these that maintenance marked as recovered without running them (facts §1.17).
@@ -78,7 +78,7 @@ pub struct ResolvedLetter {
     pub letter: DeadLetter,
     /// The schedule, if this is an occurrence that must run at most once.
     pub at_most_once: Option<String>,
-    /// Whether the message was parked when it died. The service's recovery preserves that (facts §3.1).
+    /// Whether the message was parked when it was dead-lettered. The service's recovery preserves that (facts §3.1).
     pub parked: bool,
 }
 
@@ -197,7 +197,7 @@ fn ask_same_messages(tx: &ReadTx<'_>, ids: &[Uuid]) -> Statement {
 
 /// The queries behind [`of_same_messages`] and [`put_back_before`], for prefetching.
 pub fn ask_history(tx: &ReadTx<'_>, ids: &[Uuid]) -> Vec<Statement> {
-    let put_back = if tx.capabilities().recovery().follows_message { PUT_BACK } else { NOTHING };
+    let put_back = if tx.capabilities().recovery().follows_message { REQUEUED } else { NOTHING };
     vec![ask_same_messages(tx, ids), statement(put_back).bind(ids)]
 }
 
@@ -223,11 +223,11 @@ struct PutBack {
 
 /// For each dead letter that the service has put back before, returns whether the message is still waiting or running.
 /// If not, it has probably run. This only works since the service began linking the two.
-pub async fn put_back_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, bool>> {
+pub async fn requeued_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, bool>> {
     if ids.is_empty() || !tx.capabilities().recovery().follows_message {
         return Ok(BTreeMap::new());
     }
-    let find = statement(PUT_BACK).bind(ids.to_vec());
+    let find = statement(REQUEUED).bind(ids.to_vec());
     let found: Vec<PutBack> = tx.rows("check the outcome of the messages", find).await?;
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }

@@ -10,7 +10,7 @@ use super::judged::Admitted;
 use super::parts::{self, Part};
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter, WorkFilter};
-use crate::domain::status::RecoveryStatus;
+use crate::domain::recovery_policy::recoveries;
 use crate::domain::tools::glob::Glob;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::json_path::WhereClause;
@@ -32,14 +32,6 @@ impl FilterContext {
     pub(in crate::store) fn by(tx: &ReadTx<'_>) -> Self {
         Self { now: tx.now(), recovery: tx.capabilities().recovery(), cut: parts::cut(tx, Part::DeadLetters) }
     }
-
-    /// The number that passing.sql takes for a status.
-    fn number(self, status: RecoveryStatus) -> i32 {
-        match status {
-            RecoveryStatus::UNDECIDED if self.recovery.follows_message => -2,
-            status => status.as_i32(),
-        }
-    }
 }
 
 /// Binds the filter to a statement on dead letters. `admitted` is the result of the conditions that SQL cannot
@@ -52,9 +44,11 @@ pub(in crate::store) fn dead_letters(
 ) -> Statement {
     messages(sql, &filter.messages, seen.now, seen.cut)
         .bind(any(filter.tables.iter().map(|table| table.wh_name()).collect()))
-        .bind(any(filter.statuses.iter().map(|status| seen.number(*status)).collect()))
+        .bind(any(filter.statuses.iter().map(|status| status.as_i32()).collect()))
         .bind(any(filter.generations.clone()))
         .bind(admitted.0.clone())
+        .bind(seen.recovery.follows_message)
+        .bind(recoveries())
 }
 
 /// Like [`dead_letters`], with a filter that every dead letter passes.
@@ -114,8 +108,8 @@ fn likes(globs: &[Glob]) -> Option<Vec<String>> {
     any(globs.iter().map(Glob::to_like).collect())
 }
 
-/// A pattern for ILIKE that finds the text anywhere.
-fn contains(text: &str) -> String {
+/// A pattern for LIKE that finds the text anywhere.
+pub(super) fn contains(text: &str) -> String {
     format!("%{}%", text.replace('\\', "\\\\").replace('%', "\\%").replace('_', "\\_"))
 }
 

@@ -8,7 +8,8 @@ use std::time::{Duration, Instant as Clock};
 use sqlx::FromRow;
 use uuid::Uuid;
 
-use crate::domain::sought::{Document, SearchText, TextMatch};
+use super::filters::contains;
+use crate::domain::sought::{self, Document, Search, SearchText, TextMatch};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
@@ -103,12 +104,15 @@ pub struct Hit {
     pub stream_id: Option<Uuid>,
     /// The message type, or the perspective of a projection.
     pub message_type: Option<String>,
-    /// When it died or was stored.
+    pub tenant: Option<String>,
+    /// When it was dead-lettered or stored.
     pub at: Instant,
     /// Whether the text is its id.
     pub by_id: bool,
     /// Where the text occurs in the message, or `None` if the hit is by error or by id.
     pub inside: Option<TextMatch>,
+    /// Whether the words were found separately. `inside` is then about the first.
+    pub scattered: bool,
     /// The start of the error text.
     pub error: Option<String>,
 }
@@ -116,7 +120,17 @@ pub struct Hit {
 impl Hit {
     pub fn by_id(id: Uuid, stream_id: Option<Uuid>, message_type: Option<&str>, at: Instant) -> Self {
         let message_type = message_type.map(str::to_owned);
-        Self { id, stream_id, message_type, at, by_id: true, inside: None, error: None }
+        Self {
+            id,
+            stream_id,
+            message_type,
+            tenant: None,
+            at,
+            by_id: true,
+            inside: None,
+            scattered: false,
+            error: None,
+        }
     }
 }
 
@@ -148,37 +162,42 @@ struct Row {
 }
 
 impl Row {
-    fn hit(self, sought: &SearchText, place: Place) -> Option<Hit> {
-        let body = if place == Place::Events { Document::Payload } else { Document::Envelope };
-        let documents =
-            [(body, self.body), (Document::Scope, self.scope), (Document::Metadata, self.metadata)];
-        let inside = documents
-            .into_iter()
-            .filter_map(|(document, value)| sought.place(document, &value?.0))
-            .min_by_key(|found| found.value.is_none());
-        let in_error = self.error.as_deref().is_some_and(|error| sought.is_in(error));
-        let hit = Hit {
+    fn hit(self, search: &Search, place: Place) -> Option<Hit> {
+        let [body, scope, metadata] =
+            [self.body, self.scope, self.metadata].map(|value| value.map(|value| value.0));
+        let tenant = sought::tenant(scope.as_ref(), body.as_ref());
+        let kind = if place == Place::Events { Document::Payload } else { Document::Envelope };
+        let documents = [(kind, body), (Document::Scope, scope), (Document::Metadata, metadata)];
+        // `Some(None)` is a match in the error.
+        let locate = |text: &SearchText| {
+            let inside =
+                documents.iter().filter_map(|(document, value)| text.place(*document, value.as_ref()?));
+            let inside = inside.min_by_key(|found| found.value.is_none());
+            let in_error = self.error.as_deref().is_some_and(|error| text.is_in(error));
+            // A field that equals the text is a better hit than an error that mentions it.
+            (in_error || inside.is_some()).then(|| inside.filter(|found| found.value.is_some() || !in_error))
+        };
+        let (inside, scattered) = match locate(&search.phrase) {
+            Some(inside) => (inside, false),
+            None => (search.words.iter().map(locate).collect::<Option<Vec<_>>>()?.into_iter().next()?, true),
+        };
+        search.admits_tenant(tenant.as_deref()).then_some(Hit {
             id: self.id?,
             stream_id: self.stream_id,
             message_type: self.message_type,
+            tenant,
             at: self.at?,
             by_id: false,
-            // A field that equals the text is a better hit than an error that mentions it.
-            inside: inside.filter(|found| found.value.is_some() || !in_error),
+            inside,
+            scattered,
             error: self.error,
-        };
-        (in_error || hit.inside.is_some()).then_some(hit)
+        })
     }
 }
 
 /// Searches one place until `end`. Running out of time is not an error. A place that the schema lacks counts as fully
 /// searched.
-pub async fn search(
-    tx: &mut ReadTx<'_>,
-    place: Place,
-    sought: &SearchText,
-    end: Clock,
-) -> Result<SearchOutcome> {
+pub async fn search(tx: &mut ReadTx<'_>, place: Place, sought: &Search, end: Clock) -> Result<SearchOutcome> {
     let (sql, scheduled) = match place {
         Place::DeadLetters if !tx.capabilities().dead_letters() => {
             return Ok(SearchOutcome { complete: true, ..SearchOutcome::default() });
@@ -191,6 +210,10 @@ pub async fn search(
         Place::FailedProjections => (NEXT_PROJECTIONS, None),
         Place::Events => (NEXT_EVENTS, None),
     };
+    let first = sought.words.first().unwrap_or(&sought.phrase);
+    let tenant = sought.tenant.as_deref().and_then(SearchText::new);
+    let parts: Vec<String> =
+        sought.words.iter().chain(&tenant).map(|word| contains(&word.plain_part())).collect();
     let mut searched = SearchOutcome::default();
     let (mut before, mut portion) = (Uuid::max(), FIRST_BATCH);
     while searched.hits.len() < ENOUGH {
@@ -202,9 +225,9 @@ pub async fn search(
         let next = statement(sql)
             .bind(before)
             .bind(portion)
-            .bind(sought.pattern())
-            .bind(sought.pattern_in_json())
-            .bind(sought.plain_part());
+            .bind(first.pattern())
+            .bind(first.pattern_in_json())
+            .bind(parts.clone());
         let next = match scheduled {
             Some(scheduled) => next.bind(scheduled),
             None => next,

@@ -1,14 +1,14 @@
 //! Pieces of SQL that the queries of several modules share. Each file documents its parameters.
 
-/// Defines `passing`: the dead letters that pass a filter. The query's own parameters start at $18.
+/// Defines `passing`: the dead letters that pass a filter. The query's own parameters start at $20.
 pub const PASSING: &str = sql!("service/dead_letters/passing.sql");
 /// Follows [`PASSING`], and adds the scope of each dead letter.
 pub const SCOPED: &str = sql!("service/dead_letters/scoped.sql");
-/// Follows [`PASSING`], and adds whether a dead letter needs a person.
-pub const NEEDS_YOU: &str = sql!("service/dead_letters/needs_you.sql");
+/// Follows [`PASSING`], and adds whether a dead letter needs a decision.
+pub const NEEDS_DECISION: &str = sql!("service/dead_letters/needs_decision.sql");
 /// The messages that some dead letter ids or message ids refer to.
 pub const ASKED: &str = sql!("service/replay/asked.sql");
-/// The rows that a replay puts back.
+/// The rows that a replay requeues.
 pub const TO_REPLAY: &str = sql!("service/writes/replay/replayed.sql");
 /// New dead letters and the rows that they were made of.
 pub const PROMOTED: &str = sql!("service/writes/promote/promoted.sql");

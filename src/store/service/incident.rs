@@ -1,4 +1,4 @@
-//! Counts what happened within a window of time. Each function scans a table, so the caller sets a time limit.
+//! Counts what happened within a window of time. Each function scans a table, so the caller sets a timeout.
 
 use sqlx::FromRow;
 
@@ -30,7 +30,7 @@ struct PeriodRow {
 }
 
 /// Dead letters by when they died.
-pub struct Deaths {
+pub struct DeadLetterSeries {
     pub recovered: Series,
     pub not_recovered: Series,
 }
@@ -58,11 +58,11 @@ pub struct BodySum {
     pub unknown: i64,
 }
 
-pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<Deaths> {
+pub async fn deaths(tx: &mut ReadTx<'_>, window: &Window) -> Result<DeadLetterSeries> {
     tx.capabilities().require_dead_letters()?;
     let count = statement(DEATHS).bind(window.since).bind(window.until).bind(edges(window));
     let rows: Vec<PeriodRow> = tx.rows("count the dead letters", count).await?;
-    Ok(Deaths {
+    Ok(DeadLetterSeries {
         recovered: series(window, &rows, |row| row.recovered),
         not_recovered: series(window, &rows, |row| row.count - row.recovered),
     })

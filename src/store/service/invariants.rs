@@ -88,7 +88,7 @@ pub struct Answer {
     pub at: Instant,
 }
 
-/// Checks an invariant, or returns `None` if it does not apply to this schema. `limit` is the default time limit.
+/// Checks an invariant, or returns `None` if it does not apply to this schema. `limit` is the default timeout.
 ///
 /// Fails if the query fails, times out or returns malformed rows. An error aborts the transaction, so give each
 /// invariant its own.

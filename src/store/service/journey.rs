@@ -98,7 +98,7 @@ pub async fn related(
     let mut related = Related::default();
     for reach in REACHES {
         let left = end.saturating_duration_since(Clock::now());
-        // A shorter time limit could cancel the very statement that resets the limit.
+        // A shorter timeout could cancel the very statement that resets the limit.
         if left < Duration::from_millis(20) {
             break;
         }

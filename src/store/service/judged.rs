@@ -338,10 +338,10 @@ struct Death {
     attempts: Option<i32>,
 }
 
-/// The known deaths of messages. They come from dead letters, and from our own record of replayed dead letters that the
+/// The known deaths of messages. They come from dead letters, and from the audit log of replayed dead letters that the
 /// service has since deleted.
 #[derive(Debug, Default)]
-pub struct Deaths(HashMap<Uuid, Vec<PastDeath>>);
+pub struct DeadLetterSeries(HashMap<Uuid, Vec<PastDeath>>);
 
 #[derive(Debug)]
 struct PastDeath {
@@ -351,7 +351,7 @@ struct PastDeath {
     tries: i64,
 }
 
-impl Deaths {
+impl DeadLetterSeries {
     /// Counts a message's tries in incarnations from the same table that ended with this signature, excluding the dead
     /// letter `own`.
     pub fn before(
@@ -370,8 +370,8 @@ impl Deaths {
     }
 }
 
-pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Deaths> {
-    let mut deaths = Deaths::default();
+pub async fn deaths(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<DeadLetterSeries> {
+    let mut deaths = DeadLetterSeries::default();
     if messages.is_empty() || !tx.capabilities().dead_letters() {
         return Ok(deaths);
     }

@@ -41,6 +41,7 @@ pub mod rerun;
 pub mod sagas;
 pub mod service_settings;
 pub mod shapes;
+pub mod short_ids;
 pub mod streams;
 pub mod tenants;
 pub mod visibility;

@@ -1,4 +1,4 @@
-//! Reads from our record who parked a row and what its schedule was before.
+//! Reads from the audit log who parked a row and what its schedule was before.
 
 use sqlx::FromRow;
 use uuid::Uuid;
@@ -18,7 +18,7 @@ queries! {
     CHANGED = ["SELECT true FROM whizbang_operator.items AS i WHERE i.message_id = ANY ($1) LIMIT 1"];
 }
 
-/// A park that, according to our record, was the last change to the row's schedule.
+/// A park that, according to the audit log, was the last change to the row's schedule.
 #[derive(Clone, Debug, FromRow)]
 pub struct Park {
     pub message_id: Uuid,
@@ -47,7 +47,7 @@ impl Park {
     }
 }
 
-/// Finds the parks of these messages that no later operation ended. Empty if our record is not readable.
+/// Finds the parks of these messages that no later operation ended. Empty if the audit log is not readable.
 pub async fn latest(tx: &mut ReadTx<'_>, message_ids: &[Uuid]) -> Result<Vec<Park>> {
     if message_ids.is_empty() {
         return Ok(Vec::new());

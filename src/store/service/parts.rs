@@ -28,11 +28,11 @@ queries! {
         OFFSET $1::int LIMIT 1"];
 
     // Finds the first dead letter beyond the newest or oldest ones that pass the filter. Only one branch runs.
-    // $18 dead letters before it  $19 the newest
+    // $20 dead letters before it  $21 the newest
     DEAD_LETTERS = [PASSING, "
-        (SELECT d.dead_letter_id FROM passing AS d WHERE $19 ORDER BY d.dead_letter_id DESC OFFSET $18::int LIMIT 1)
+        (SELECT d.dead_letter_id FROM passing AS d WHERE $21 ORDER BY d.dead_letter_id DESC OFFSET $20::int LIMIT 1)
         UNION ALL
-        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $19 ORDER BY d.dead_letter_id OFFSET $18::int LIMIT 1)"],
+        (SELECT d.dead_letter_id FROM passing AS d WHERE NOT $21 ORDER BY d.dead_letter_id OFFSET $20::int LIMIT 1)"],
         needs: ["wh_dead_letters"];
 }
 
@@ -93,7 +93,7 @@ pub(super) async fn narrow_from(tx: &mut ReadTx<'_>, part: Part, end: TimeOrder)
     let beyond = match part {
         Part::Outbox | Part::Failed => all_but(end, bound, "outbox messages"),
         Part::Scheduled => format!(
-            "the outbox streams after the first {few} scheduled messages, and messages without a stream,"
+            "outbox streams beyond the first {few} scheduled messages, and messages that have no stream,"
         ),
         Part::DeadLetters => all_but(end, half, "dead letters"),
     };

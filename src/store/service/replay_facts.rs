@@ -44,7 +44,7 @@ queries! {
         WHERE a.message_type = ANY ($1) AND a.association_type = 'perspective'"],
         needs: ["wh_message_associations"];
 
-    // Reads error texts, to check whether a message that died more than once died the same way.
+    // Reads error texts, to check whether a message that were dead-lettered more than once died the same way.
     // $1 dead letters  $2 length of the error text
     ERROR_TEXTS = ["
         SELECT d.dead_letter_id AS id, left(d.error_text, $2) AS text

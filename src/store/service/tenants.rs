@@ -1,4 +1,4 @@
-//! Finds the tenants of dead letters.
+//! Finds the tenants of dead letters and work rows.
 
 use std::collections::BTreeMap;
 
@@ -13,17 +13,26 @@ use crate::domain::histogram::Group;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
+use crate::store::postgres::statement::statement;
 
 queries! {
     // Counts dead letters by tenant, or returns the tenant of each given one. A message without a scope has no tenant.
-    // $18 ids to return individually (null: count all)
+    // $20 ids to return individually (null: count all)
     TENANTS = [PASSING, SCOPED, "
-        SELECT CASE WHEN $18::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, d.scope ->> 't' AS tenant,
+        SELECT CASE WHEN $20::uuid[] IS NOT NULL THEN d.dead_letter_id END AS id, d.scope ->> 't' AS tenant,
                count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
         FROM scoped AS d
-        WHERE $18::uuid[] IS NULL OR d.dead_letter_id = ANY ($18)
+        WHERE $20::uuid[] IS NULL OR d.dead_letter_id = ANY ($20)
         GROUP BY 1, 2"],
         needs: ["wh_dead_letters"];
+
+    // $1 message
+    OF_WORK_ROW = ["
+        SELECT w.scope ->> 't' FROM outbox_rows AS w WHERE w.message_id = $1
+        UNION ALL
+        SELECT w.scope ->> 't' FROM inbox_rows AS w WHERE w.message_id = $1
+        UNION ALL
+        SELECT e.scope ->> 't' FROM perspective_rows AS w JOIN event_rows AS e ON e.event_id = w.event_id WHERE w.event_work_id = $1"];
 }
 
 #[derive(FromRow)]
@@ -62,4 +71,10 @@ pub async fn of(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, 
     let look = filters::unfiltered(TENANTS, tx).up_to(None).bind(letters);
     let rows: Vec<Row> = tx.rows(doing, look).await?;
     Ok(rows.into_iter().filter_map(|row| row.id.zip(row.tenant)).collect())
+}
+
+pub async fn of_work_row(tx: &mut ReadTx<'_>, id: Uuid) -> Result<Option<String>> {
+    let rows: Vec<(Option<String>,)> =
+        tx.rows("look for the tenant", statement(OF_WORK_ROW).bind(id)).await?;
+    Ok(rows.into_iter().find_map(|(tenant,)| tenant))
 }

@@ -80,7 +80,7 @@ async fn a_service_with_another_recovery_arrives_in_the_middle_of_a_replay() {
     assert!((1..=30).contains(&linked), "{linked} after the deploy");
     bodies_are_those_of_the_dead_letters(&db).await;
     record_is_whole(&db, 50).await;
-    // One operation, whose items were put back in two ways.
+    // One operation, whose items were requeued in two ways.
     program(&db, &["operation", "undo", &operation, "--yes"]).run().expect_status(0);
     assert_eq!(state(&db).await, (0, 0));
 }

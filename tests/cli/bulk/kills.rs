@@ -11,7 +11,7 @@ use crate::support::era::Era;
 
 const MESSAGES: i64 = 10_000;
 
-/// Kills the program at arbitrary moments, and resumes immediately each time.
+/// Kills whizbang at arbitrary moments, and resumes immediately each time.
 #[tokio::test]
 #[ignore = "full suite"]
 async fn ten_thousand_are_each_put_back_once_over_twenty_crashes() {

@@ -368,8 +368,8 @@ async fn what_a_selection_changed_is_taken_back_by_the_printed_command(db: TestD
     fill(&db, 101).await;
     let done = replay(&db, &["--yes", "--expect", "101", "--chunk", "40"]).run().expect_status(0);
     assert_eq!(state(&db).await, (101, 101));
-    program(&db, &done.way_back()).args(["--yes"]).run().expect_status(0);
-    assert_eq!(state(&db).await, (0, 0), "{:?}", done.way_back());
+    program(&db, &done.undo_command()).args(["--yes"]).run().expect_status(0);
+    assert_eq!(state(&db).await, (0, 0), "{:?}", done.undo_command());
 }
 
 async fn every_decision_about_dead_letters_takes_a_selection(db: TestDatabase) {

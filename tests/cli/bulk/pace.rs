@@ -36,7 +36,7 @@ fn outcomes(db: &TestDatabase, operation: &str, args: &[&str]) -> Output {
     show.args(args.iter().copied()).run().expect_status(0)
 }
 
-/// Runs a worker alongside the program. Returns the program's output and what the worker ran.
+/// Runs a worker alongside whizbang. Returns whizbang's output and what the worker ran.
 async fn work(db: &TestDatabase, mut run: Running, mut step: impl FnMut(usize) -> Step) -> (Output, usize) {
     let mut worker = Worker::start(db).await;
     let mut ran = 0;
@@ -152,13 +152,13 @@ async fn a_canary_can_be_asked_for_when_a_plan_is_applied(db: TestDatabase) {
         let planned = program(&db, &[&words[..], which].concat()).run().expect_status(0);
         let operation = summary(&planned)["operation_id"].as_str().unwrap().to_owned();
         let all = summary(&planned)["matched"].as_u64().unwrap();
-        let go_on = |verb| {
+        let wait_for_enter = |verb| {
             let words = ["operation", verb, &operation, "--yes", "--canary", "5", "--canary-wait", "1s"];
             program(&db, &words).run().expect_status(3)
         };
-        assert_eq!(totals(&go_on("apply")), [all, 5, 0, 0, all - 5]);
+        assert_eq!(totals(&wait_for_enter("apply")), [all, 5, 0, 0, all - 5]);
         // A second canary, made of messages that were not in the first.
-        let more = go_on("resume");
+        let more = wait_for_enter("resume");
         assert_eq!(totals(&more), [all, 10, 0, 0, all - 10]);
         screens.add_text("how to continue", lines_with(&more.stderr, "whizbang operation resume"));
         program(&db, &["operation", "cancel", &operation]).run().expect_status(0);

@@ -18,7 +18,7 @@ struct CommandSurface {
     values: Vec<String>,
 }
 
-/// The commands by their words after `whizbang`; the program itself by its name.
+/// The commands by their words after `whizbang`; whizbang itself by its name.
 fn offered(release: Release) -> BTreeMap<String, CommandSurface> {
     serde_json::from_str(&release.read("surface.json")).unwrap()
 }

@@ -46,7 +46,7 @@ fn refused(db: &TestDatabase, id: Uuid, flags: &[&str], code: &str) -> Value {
     item
 }
 
-/// Promotes a work row by the program itself, so that there is a before-image; gives its dead letter.
+/// Promotes a work row by whizbang itself, so that there is a before-image; gives its dead letter.
 #[track_caller]
 fn promote(db: &TestDatabase, id: Uuid) -> Uuid {
     let words = ["promote", "--reason", "test", "--yes", "--generation", "1.0.0", "-o", "json"];

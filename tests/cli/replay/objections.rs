@@ -265,7 +265,7 @@ async fn refusing_a_recovered_dead_letter_says_where_its_message_is(db: TestData
 async fn a_recovery_that_did_not_end_is_explained(db: TestDatabase) {
     let letter = db.insert(DeadLetter::alone().status(1)).await;
     if db.era() >= Era::E {
-        // There it says that the message was put back, and the message is nowhere.
+        // There it says that the message was requeued, and the message is nowhere.
         refused(&db, letter, &[], "ran-since");
     } else {
         let item = refused(&db, letter, &[], "recovering");

@@ -65,9 +65,9 @@ async fn a_table_in_which_the_stream_is_not_blocked_takes_two_lines(db: TestData
     let inbox = db.insert(Row::inbox().stream(stream).at("-9m")).await;
     let shown = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string()]).run().expect_status(0);
     assert!(shown.stdout.contains("whizbang promote"), "{}", shown.stdout);
-    let (_, inbox_lane) = shown.stdout.rsplit_once("\n\n").unwrap();
+    let (_, inbox_lane) = shown.stdout.rsplit_once("\n\ninbox").unwrap();
     assert!(inbox_lane.contains(&inbox.to_string()), "{inbox_lane}");
-    assert_eq!(inbox_lane.lines().count(), 2, "{inbox_lane}");
+    assert_eq!(inbox_lane.lines().filter(|line| !line.is_empty()).count(), 2, "{inbox_lane}");
     screens.add(&shown);
     let whole =
         Whizbang::new(&db).args(["stream", "blocked", &stream.to_string(), "--wide"]).run().expect_status(0);
@@ -87,8 +87,8 @@ async fn commands_name_the_schema_that_was_given(db: TestDatabase) {
         format!("whizbang promote {head} --schema orders_svc --reason '..'")
     );
     let table = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string()]).run().expect_status(0);
-    assert!(table.stdout.starts_with("verdict "), "{}", table.stdout);
-    assert!(table.stdout.contains(&format!("\nwhizbang promote {head} --reason '..'\n")), "{}", table.stdout);
+    assert!(table.stdout.starts_with("outbox is stuck"), "{}", table.stdout);
+    assert!(table.stdout.contains(&format!(" whizbang promote {head} --reason '..'\n")), "{}", table.stdout);
     let ids = Whizbang::new(&db).args(["stream", "blocked", &stream.to_string(), "-o", "ids"]).run();
     assert_eq!(ids.stdout, format!("{head}\n"));
 }

@@ -10,8 +10,8 @@ mod retry;
 mod rings;
 mod several;
 mod together;
+mod undo_command;
 mod unreadable;
-mod way_back;
 
 use serde_json::Value;
 use uuid::Uuid;

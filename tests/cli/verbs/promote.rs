@@ -437,6 +437,6 @@ async fn an_unreplayable_row_gets_a_warning_and_can_be_undone(db: TestDatabase) 
     add_warnings(&change(&db, 0, &["promote", good, gone, zero, "--dry-run"]));
     let output = change(&db, 0, &["promote", gone, zero]);
     add_warnings(&output);
-    change(&db, 0, &output.way_back());
+    change(&db, 0, &output.undo_command());
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_perspective_events").await, 3);
 }

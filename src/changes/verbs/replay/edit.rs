@@ -10,7 +10,6 @@ use crate::changes::{Locks, OnLocked, Verb, done, moved};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::RecoveryRules;
 use crate::domain::replay::facts::Body;
-use crate::domain::replay::objections::MAY_BE_DROPPED;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tables::WorkTable;
 use crate::domain::tables::table_name;
@@ -55,7 +54,6 @@ impl Verb for Editing {
         object_to_uneditable(&mut planned, tx.capabilities().recovery());
         for item in &mut planned {
             let Some(known) = &item.facts else { continue };
-            item.warnings.retain(|warning| warning != MAY_BE_DROPPED);
             if known.facts.table == Some(WorkTable::Outbox) {
                 item.warnings.push(
                     "receivers treat the new id as a different message, so one that handled the \

@@ -19,7 +19,7 @@ const LIMIT: Duration = Duration::from_secs(2);
 /// What a replay without further flags would do with a dead letter.
 #[derive(Clone, Debug)]
 pub struct Outlook {
-    pub goes_back: bool,
+    pub replayable: bool,
     /// The effect, or the reason for the refusal, without a full stop.
     pub why: String,
 }
@@ -30,7 +30,7 @@ impl Outlook {
         let mut decisive = item.decisive(&[]);
         decisive.retain(|objection| objection.code != "twice");
         if decisive.is_empty() {
-            return Self { goes_back: true, why: item.effect.clone() };
+            return Self { replayable: true, why: item.effect.clone() };
         }
         let why: Vec<&str> = decisive.iter().map(|objection| objection.message.as_str()).collect();
         let flags: BTreeSet<&str> = decisive.iter().filter_map(|objection| objection.flag).collect();
@@ -39,12 +39,12 @@ impl Outlook {
             1 => format!("; use {} to replay it anyway", Vec::from_iter(flags).concat()),
             _ => format!("; use {} together to replay it anyway", Vec::from_iter(flags).join(" ")),
         };
-        Self { goes_back: false, why: format!("{}{unless}", why.join("; ")) }
+        Self { replayable: false, why: format!("{}{unless}", why.join("; ")) }
     }
 
     /// As a sentence without a full stop.
     pub fn sentence(&self) -> String {
-        if self.goes_back {
+        if self.replayable {
             format!("it can be replayed, and {}", self.why)
         } else {
             format!("it can't be replayed: {}", self.why)

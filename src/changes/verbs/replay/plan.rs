@@ -412,11 +412,6 @@ impl Item {
         if !lost.is_empty() {
             effect.push_str(&format!("; lost: {}", lost.join(", ")));
         }
-        let renewed: Vec<&str> = self.restoration.renewed().collect();
-        if !renewed.is_empty() {
-            let gets = if renewed.len() == 1 { "gets a new value" } else { "get new values" };
-            effect.push_str(&format!("; {} {gets}", renewed.join(", ")));
-        }
         effect
     }
 

@@ -32,7 +32,7 @@ impl UnknownIds {
     }
 
     pub(super) fn planned(&self, named: Uuid) -> Planned<Item> {
-        // An id known only from our record may still have a dead letter that `--table` excluded.
+        // An id known only from the audit log may still have a dead letter that `--table` excluded.
         let may_be_elsewhere =
             |other: &&OtherId| self.table.is_some() && matches!(other, OtherId::Recorded { .. });
         let other = self.others.get(&named).filter(|other| !may_be_elsewhere(other));

@@ -141,7 +141,7 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
             let name = parameters["check"].as_str().unwrap_or("NAME");
             (
                 "it expires automatically",
-                format!("{} ends it now", command!("check --ack {name} --until +1s --reason '..'")),
+                format!("{} ends it now", command!("check --ack {name} --until +1s")),
             )
         }
         Action::Migrate => (

@@ -35,7 +35,7 @@ pub struct Item {
     pub letter_here: bool,
     /// Whether the service will recover the dead letter by itself after the undo.
     pub due: bool,
-    /// The `created_at` or `received_at` for a row that is put back.
+    /// The `created_at` or `received_at` for a row that is requeued.
     pub placed_at: Option<Instant>,
 }
 

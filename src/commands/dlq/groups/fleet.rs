@@ -62,7 +62,7 @@ impl ByError {
                 .note(&format!("more groups not shown: {}; raise --limit to see them", all - groups.len()));
         }
         if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
-            let typed = self.filter.typed(Some("--signature"));
+            let typed = self.filter.typed(&["--signature"]);
             let steps = [
                 ("list the first group", command!("dlq list{typed} --signature {signature}")),
                 ("preview a replay", command!("replay{typed} --signature {signature} --dry-run")),
@@ -132,7 +132,7 @@ pub static KIND: Kind<FleetGroup> = Kind {
             .shows(|group| group.count().into()),
         Column::new("needs_you", "number of dead letters that need a decision")
             .right()
-            .shows(|group| group.letters().map(|letters| letters.needs_you).sum::<i64>().into()),
+            .shows(|group| group.letters().map(|letters| letters.needs_decision).sum::<i64>().into()),
         Column::new("work_rows", "number of failed work rows with this error (requires --work)")
             .right()
             .shows(|group| group.shares.iter().map(|share| share.line.work_rows).sum::<Option<i64>>().into()),

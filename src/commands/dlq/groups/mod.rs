@@ -1,5 +1,6 @@
 //! `whizbang dlq groups`: dead letters that failed with the same error.
 
+mod choices;
 pub mod fleet;
 
 use std::collections::BTreeMap;
@@ -11,8 +12,7 @@ use crate::commands::histogram::GroupFlags;
 use crate::commands::next_steps;
 use crate::context::Context;
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
-use crate::domain::printed::command;
-use crate::domain::signature::{ErrorSignature, normalized, signature};
+use crate::domain::signature::{ErrorGroupKey, ErrorSignature, normalized, signature};
 use crate::domain::tools::text::{counted, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
@@ -48,16 +48,18 @@ impl ByError {
         let layout = context.console.layout();
         let verdicts = layout.shown(&KIND)?.needs(Lookup::Verdict);
         let short = layout.is_for_people() && !layout.wide;
-        let typed = self.filter.typed(Some("--signature"));
-        let without_verdict = self.filter.typed(Some("--verdict"));
-        let filter = self.filter.filter(&context.settings)?;
+        let for_people = layout.is_for_people();
+        let filter = self.filter.clone().filter(&context.settings)?;
         let homes = fetch(context, &filter, limit.into(), with_work, verdicts).await?;
         context.adopt_server_clock();
         let (mut groups, mut total, mut shown, mut rows) = (0, 0, 0, Vec::new());
-        let first =
-            homes.iter().find_map(|(home, (found, _))| Some((home.clone(), found.groups.first()?.clone())));
+        let first = homes.iter().find(|(_, (found, _))| !found.groups.is_empty());
+        let steps = match first.filter(|_| for_people) {
+            Some((home, (found, _))) => choices::of(context, home, &self.filter, &found.groups).await,
+            None => Vec::new(),
+        };
         let each = homes.values().flat_map(|(found, _)| &found.groups);
-        let needs_you: i64 = each.map(|group| group.needs_you).sum();
+        let needs_decision: i64 = each.map(|group| group.needs_decision).sum();
         for (home, (found, work)) in homes {
             let (mut lines, all) = lines(found.groups, work, found.group_count, short);
             (groups, total) = (groups + all, total + found.total);
@@ -65,7 +67,6 @@ impl ByError {
             shown += i64::try_from(lines.len()).unwrap_or(i64::MAX);
             rows.extend(lines.into_iter().map(|line| InService::new(&home, line)));
         }
-        let first = first.and_then(|(home, group)| Some((home, group.signature?, group.sample_id)));
         let summary =
             Summary::from_iter([("groups".to_owned(), json!(groups)), ("total".to_owned(), json!(total))]);
         let status = context.emit(&KIND, &rows, &summary)?;
@@ -74,35 +75,17 @@ impl ByError {
                 .console
                 .note(&format!("more groups not shown: {}; raise --limit to see them", groups - shown));
         }
-        if needs_you > 0 && shown == groups {
-            context.console.note(&match needs_you == total && context.store.left_out().is_empty() {
+        if needs_decision > 0 && shown == groups {
+            context.console.note(&match needs_decision == total && context.store.left_out().is_empty() {
                 true => format!("{} a decision", counted(total, "dead letter needs", "dead letters need")),
                 false => format!(
-                    "{} a decision, out of {total} (NEEDS_YOU)",
-                    counted(needs_you, "dead letter needs", "dead letters need")
+                    "{} a decision, out of {total}",
+                    counted(needs_decision, "dead letter needs", "dead letters need")
                 ),
             });
         }
         filter.messages.local_times().iter().for_each(|note| context.console.note(note));
-        if let Some((home, signature, sample)) = first {
-            let steps = [
-                (
-                    "list the first group",
-                    command!("dlq list{typed} --signature {signature}").of(home.as_str()),
-                ),
-                ("show its newest dead letter", command!("dlq show {sample}").of(home.as_str())),
-                ("replay transient failures", command!("replay --verdict retry{without_verdict} --follow")),
-                (
-                    "replay it after fixing the cause",
-                    command!("replay{typed} --signature {signature}").of(home.as_str()),
-                ),
-                (
-                    "see affected tenants",
-                    command!("dlq histogram --by tenant{typed} --signature {signature}").of(home.as_str()),
-                ),
-            ];
-            next_steps::print(context.console, &steps);
-        }
+        next_steps::print(context.console, &steps);
         Ok(status)
     }
 }
@@ -229,8 +212,8 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
     doc: "Dead letters that share one error",
     columns: &[
         InService::SERVICE,
-        Column::new("signature", "error signature, for use with `--signature`; null if there is no usable error text")
-            .shows(|line| line.signature.map(|signature| signature.to_string()).into()),
+        Column::new("signature", "error signature, for use with `--signature`; null if there is no usable error text, which `--signature none` selects")
+            .shows(|line| (line.short || line.signature.is_some()).then(|| ErrorGroupKey(line.signature).to_string()).into()),
         Column::new("count", "number of dead letters that match the filter").right()
             .shows(|line| line.letters.as_ref().map_or(0, |group| group.count).into()),
         Column::new("work_rows", "number of failed work rows with this error (requires --work)").right()
@@ -272,8 +255,9 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
             "needs_you",
             "number of dead letters that need a decision because no operator has made one and the service won't recover them automatically",
         )
+        .labelled("to decide")
         .right()
-        .shows(|line| line.letters.as_ref().map(|group| group.needs_you).into()),
+        .shows(|line| line.letters.as_ref().map(|group| group.needs_decision).into()),
     ],
     id: "signature",
     shape: Shape::List,

@@ -1,7 +1,8 @@
 -- Lists operations by the time at which they began.
 -- $1 after this time  $2 and this operation  $3 limit  $4 services  $5 since  $6 until  $7 actor (LIKE)
 -- $8 actions  $9 id of an operation, message, dead letter or stream  $10 ticket (LIKE)  $11 states
--- $12 newest first
+-- $12 newest first  $13 only, or all but, unattended runs that changed nothing (null: both)
+-- $14 let the actors take turns, so that a busy one doesn't use up the limit
 SELECT o.operation_id, o.action, o.service, o.state, o.actor, o.os_user, o.host, o.database_role, o.reason, o.ticket,
        o.selection, o.parameters, o.argv, o.tool_version, o.era, o.started_at, o.settled_at,
        o.matched, o.done, o.skipped, o.failed, o.pending, o.error,
@@ -31,5 +32,13 @@ WHERE ($1::timestamptz IS NULL
   )))
   AND ($10::text IS NULL OR o.ticket LIKE $10)
   AND ($11::text[] IS NULL OR o.state = ANY ($11))
-ORDER BY CASE WHEN $12 THEN o.started_at END DESC, CASE WHEN $12 THEN o.operation_id END DESC, o.started_at, o.operation_id
+  AND ($13::boolean IS NULL OR $13 = (
+      o.state IN ('settled', 'refused') AND o.failed = 0 AND o.action <> 'look' AND CASE
+          -- The items of a runbook are its steps.
+          WHEN o.action = 'runbook' THEN o.operation_id NOT IN (
+              SELECT c.parent_id FROM whizbang_operator.operations AS c WHERE c.parent_id IS NOT NULL AND c.done > 0)
+          ELSE o.done = 0 AND (o.parent_id IS NOT NULL OR o.matched = o.skipped AND '--yes' = ANY (o.argv) AND o.selection ? 'filter')
+      END))
+ORDER BY CASE WHEN $14::boolean THEN row_number() OVER (PARTITION BY o.actor ORDER BY o.started_at DESC) END,
+         CASE WHEN $12 THEN o.started_at END DESC, CASE WHEN $12 THEN o.operation_id END DESC, o.started_at, o.operation_id
 LIMIT $3

@@ -1,7 +1,7 @@
 -- Like choose_dead_letters.sql, for dead letters that the service's generation sweep would take.
--- $18 operation  $19 generation  $20 statuses that the sweep leaves alone
+-- $20 operation  $21 generation  $22 statuses that the sweep leaves alone
 INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
-SELECT $18,
+SELECT $20,
        row_number() OVER (
            ORDER BY d.stream_id,
                CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' END COLLATE "C",
@@ -10,6 +10,6 @@ SELECT $18,
        d.dead_letter_id, d.source_table, d.source_id, d.stream_id
 FROM passing AS d
 WHERE d.recovered_at IS NULL
-  AND d.recovery_status <> ALL ($20::int[])
+  AND d.recovery_status <> ALL ($22::int[])
   AND d.operator_disposition <> 2
-  AND $19 <> ALL (d.retried_on_generations)
+  AND $21 <> ALL (d.retried_on_generations)

@@ -169,7 +169,7 @@ struct MemberGroup {
 /// counted after they are stored.
 pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Kinds>> {
     let (filter, sweep, finished): (&DeadLetterFilter, Option<&String>, bool) = match members {
-        // A message that died several times is counted several times.
+        // A message that were dead-lettered several times is counted several times.
         Members::DeadLetters(filter) | Members::Messages(filter, _) => (filter, None, false),
         Members::Swept(filter, generation) => (filter, Some(generation), false),
         Members::Finished(filter) => (filter, None, true),

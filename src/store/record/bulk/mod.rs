@@ -19,7 +19,7 @@ pub use self::canary::{canary, choose_canary, keep_judgement, waiting};
 pub use self::look::{Kinds, Span, kinds_of, page, seen, size};
 pub use self::reserve::reserved;
 pub use self::standing::{Operation, ResultGroup, operation, results, totals};
-pub use self::warnings::warnings;
+pub use self::warnings::{statuses, warnings};
 use super::operations::{self, Totals};
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
@@ -60,7 +60,7 @@ queries! {
 
     // Stores an operation's done items as the members of its undo. They are in reverse order, so that a stream does not run
     // until its head is restored. An ordinal n becomes -1 - n, which shows which item was undone (record/undo/items.sql).
-    // $1 operation  $2 the operation to take back  $3 whether its items are named by their message rather than their dead letter
+    // $1 operation  $2 the operation to undo  $3 whether its items are named by their message rather than their dead letter
     CHOOSE_DONE = ["
         INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, stream_id)
         SELECT $1, -1 - i.ordinal, CASE WHEN $3 THEN i.message_id ELSE i.dead_letter_id END, i.source_table, i.stream_id
@@ -73,10 +73,10 @@ queries! {
 
     // Like choose_dead_letters.sql, for dead letters that were given up or recovered. The filter's minimum age also applies
     // to the recovery.
-    // $18 operation
+    // $20 operation
     CHOOSE_FINISHED = [PASSING, "
         INSERT INTO whizbang_operator.members (operation_id, ordinal, id, source_table, message_id, stream_id)
-        SELECT $18, row_number() OVER (ORDER BY d.stream_id, d.source_id, d.dead_letter_id) - 1, d.dead_letter_id, d.source_table,
+        SELECT $20, row_number() OVER (ORDER BY d.stream_id, d.source_id, d.dead_letter_id) - 1, d.dead_letter_id, d.source_table,
                d.source_id, d.stream_id
         FROM passing AS d
         WHERE d.recovered_at < $11 OR d.recovered_at IS NULL AND d.recovery_status IN (3, 4)"],
@@ -185,7 +185,7 @@ pub struct Plan {
     pub members: i64,
     /// A hash of the action, parameters and members.
     pub digest: String,
-    /// Whether the plan needs a second person's approval before it may run.
+    /// Whether the plan needs approval before it may run.
     pub awaits: bool,
 }
 

@@ -79,7 +79,7 @@ pub struct Operation {
     pub glass_broken_at: Option<Instant>,
     /// Whether it needs an approval, possibly a renewed one, before it may continue.
     pub awaits: bool,
-    /// What the second person said: `approved` or `rejected`.
+    /// The approver's decision: `approved` or `rejected`.
     pub decision: Option<String>,
     pub decided_by: Option<String>,
     pub decided_why: Option<String>,

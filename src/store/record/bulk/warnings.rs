@@ -6,7 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::Kinds;
-use crate::domain::dead_letter::Next;
+use crate::domain::dead_letter::{Next, RecoveryRules};
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
@@ -39,10 +39,8 @@ struct Count {
     count: i64,
 }
 
-/// The warnings for the transaction's operation, whose members are dead letters of these kinds.
-pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings> {
-    let operation = tx.operation_id();
-    let recovery = tx.capabilities().recovery();
+/// Counts the dead letters of these kinds by what would happen to them without a replay.
+pub fn statuses(kinds: &Kinds, recovery: RecoveryRules) -> Warnings {
     let mut found: BTreeMap<&'static str, i64> = BTreeMap::new();
     for (kind, span) in kinds {
         let status = RecoveryStatus::from_i32(kind.recovery_status);
@@ -61,7 +59,13 @@ pub async fn warnings(tx: &mut AuditedTx<'_>, kinds: &Kinds) -> Result<Warnings>
         };
         *found.entry(what).or_default() += span.count;
     }
-    let mut warnings: Warnings = found.into_iter().map(|(what, count)| (what.to_owned(), count)).collect();
+    found.into_iter().map(|(what, count)| (what.to_owned(), count)).collect()
+}
+
+/// The warnings for the transaction's operation, whose members are dead letters.
+pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
+    let operation = tx.operation_id();
+    let mut warnings = Warnings::new();
     if tx.capabilities().column("wh_message_deduplication", "observation_count") {
         let seen = statement(SEEN_OFTEN).bind(operation).bind(OFTEN);
         let Count { count } = tx.row("read the delivery counts", seen).await?;

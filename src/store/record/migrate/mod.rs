@@ -96,7 +96,7 @@ pub struct Migration {
 pub struct Status {
     /// Whether schema `whizbang_operator` is there.
     pub schema_exists: bool,
-    /// All migrations that the program or the database has, in their order.
+    /// All migrations that whizbang or the database has, in their order.
     pub migrations: Vec<Migration>,
     /// Every Whizbang table of the database, with its schema, quoted.
     pub whizbang_tables: Vec<String>,

@@ -1,5 +1,5 @@
 -- Exports complete dead letters as text fields, oldest first. Returns as many as fit, and at least one.
--- $18 after this id  $19 limit  $20 bytes of texts  $21 only these dead letters
+-- $20 after this id  $21 limit  $22 bytes of texts  $23 only these dead letters
 SELECT p.id, p.fields
 FROM (
     SELECT l.*, sum(l.bytes) OVER (ORDER BY l.id ROWS UNBOUNDED PRECEDING) - l.bytes AS before
@@ -10,11 +10,11 @@ FROM (
             SELECT array_agg(t.value ORDER BY t.ordinal) AS fields, sum(octet_length(t.value)) AS bytes
             FROM json_each_text(row_to_json(d)) WITH ORDINALITY AS t (key, value, ordinal)
         ) AS f
-        WHERE ($18::uuid IS NULL OR d.dead_letter_id > $18)
-          AND ($21::uuid[] IS NULL OR d.dead_letter_id = ANY ($21))
+        WHERE ($20::uuid IS NULL OR d.dead_letter_id > $20)
+          AND ($23::uuid[] IS NULL OR d.dead_letter_id = ANY ($23))
         ORDER BY d.dead_letter_id
-        LIMIT $19
+        LIMIT $21
     ) AS l
 ) AS p
-WHERE p.before < $20
+WHERE p.before < $22
 ORDER BY p.id

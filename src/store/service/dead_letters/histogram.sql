@@ -3,15 +3,15 @@
 -- $20 what to group by  $21 age bucket bounds  $22 group by error texts  $23 their length
 -- $24 maximum groups, largest first (null: all)
 SELECT CASE WHEN NOT $22 THEN coalesce(g.number::text, g.word) END AS key, CASE WHEN $22 THEN g.word END AS error,
-       g.count, g.needs_you, g.oldest, g.newest,
+       g.count, g.needs_decision, g.oldest, g.newest,
        count(*) OVER () AS groups, (sum(g.count) OVER ())::bigint AS total
 FROM (
     SELECT k.number, k.word,
-           count(*) AS count, count(*) FILTER (WHERE k.needs_you) AS needs_you,
+           count(*) AS count, count(*) FILTER (WHERE k.needs_decision) AS needs_decision,
            min(k.dead_lettered_at) AS oldest, max(k.dead_lettered_at) AS newest
     FROM (
         SELECT
-            d.dead_lettered_at, d.needs_you,
+            d.dead_lettered_at, d.needs_decision,
             CASE $20
                 WHEN 'reason' THEN d.failure_reason
                 WHEN 'status' THEN d.recovery_status

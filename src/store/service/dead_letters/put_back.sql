@@ -1,4 +1,4 @@
--- For dead letters that were put back before, whatever their status now, returns whether the message is still waiting
+-- For dead letters that were requeued before, whatever their status now, returns whether the message is still waiting
 -- or running. If it is not, and there is no newer dead letter, it has probably run (facts §7).
 -- $1 dead letters
 SELECT d.dead_letter_id AS id, row.names_it AS in_work

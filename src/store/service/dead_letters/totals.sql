@@ -1,10 +1,9 @@
 -- Counts dead letters by the attributes that determine what happens to them next, and by hour of death within the last
 -- day.
--- $1 only those that died within this time (null: all)  $2 group by hour, which doubles the run time
+-- $1 only those that were dead-lettered within this time (null: all)  $2 group by hour, which doubles the run time
 SELECT d.recovery_status, d.operator_disposition AS disposition, d.recovered_at IS NOT NULL AS recovered,
        d.failure_reason, d.recovery_attempts, d.source_table, hour.ago AS hours_ago,
-       count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest,
-       min(coalesce(d.next_recovery_at, now())) AS due_at
+       count(*) AS count, min(d.dead_lettered_at) AS oldest, max(d.dead_lettered_at) AS newest
 FROM dead_letters_part AS d
 CROSS JOIN LATERAL (
     SELECT CASE

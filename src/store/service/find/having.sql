@@ -5,7 +5,7 @@
     FROM next AS n
     LEFT JOIN LATERAL (
         SELECT n.id, n.stream_id, n.message_type, n.at, left(n.error, 4000) AS error, n.body, n.metadata, n.scope
-        WHERE ($5 = '' OR strpos(lower(concat(n.error, n.body, n.metadata, n.scope) COLLATE "C"), $5) > 0)
+        WHERE lower(concat(n.error, n.body, n.metadata, n.scope) COLLATE "C") LIKE ALL ($5::text[])
           AND (n.error COLLATE "default" ~* $3 OR n.body::text ~* $4 OR n.metadata::text ~* $4 OR n.scope::text ~* $4)
         OFFSET 0
     ) AS hit ON true

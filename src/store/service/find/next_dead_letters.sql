@@ -1,6 +1,6 @@
 -- The next batch of dead letters to search, newest first. Those of projections include their events. This CTE is
 -- prepended to having.sql and planned with it.
--- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped  $5 a part of it in lower case
+-- $1 before this id  $2 limit  $3 the first word as a regular expression  $4 the same, JSON-escaped  $5 parts of all words (LIKE)
 WITH next AS NOT MATERIALIZED (
     SELECT d.dead_letter_id AS id, d.stream_id, d.message_type, d.dead_lettered_at AS at, d.error_text AS error,
            coalesce(d.envelope -> 'event_data', jsonb_build_object('event', e.event_data)) AS body,

@@ -1,5 +1,5 @@
 -- The next batch of outbox rows to search, newest first. This CTE is prepended to having.sql and planned with it.
--- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped  $5 a part of it in lower case
+-- $1 before this id  $2 limit  $3 the first word as a regular expression  $4 the same, JSON-escaped  $5 parts of all words (LIKE)
 -- $6 true: failed, parked or scheduled rows; false: all others
 WITH next AS NOT MATERIALIZED (
     SELECT w.message_id AS id, w.stream_id, w.message_type::text, w.created_at AS at, w.error, w.event_data AS body, w.metadata, w.scope

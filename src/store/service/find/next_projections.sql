@@ -1,6 +1,6 @@
 -- The next batch of failed projection items to search, newest first, with their events. Items awaiting their first try
 -- are found through their event instead. This CTE is prepended to having.sql and planned with it.
--- $1 before this id  $2 limit  $3 the text as a regular expression  $4 the same, JSON-escaped  $5 a part of it in lower case
+-- $1 before this id  $2 limit  $3 the first word as a regular expression  $4 the same, JSON-escaped  $5 parts of all words (LIKE)
 WITH next AS NOT MATERIALIZED (
     SELECT w.event_work_id AS id, w.stream_id, w.perspective_name::text AS message_type, w.created_at AS at, w.error,
            jsonb_build_object('p', e.event_data) AS body, NULL::jsonb AS metadata, e.scope

@@ -1,4 +1,4 @@
--- Lists the distinct cases of dead letters for the program to judge. `key` identifies a case in passing.sql.
+-- Lists the distinct cases of dead letters for whizbang to judge. `key` identifies a case in passing.sql.
 -- The CASE is for speed: left() counts characters even in a text that is short enough.
 SELECT concat(md5(c.error), ' ', c.failure_reason, ' ', c.attempts, ' ', c.message_type) AS key, c.*
 FROM (

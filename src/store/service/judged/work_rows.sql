@@ -1,4 +1,4 @@
--- Lists the distinct cases of one work table for the program to judge. `key` identifies a case in passing_*.sql.
+-- Lists the distinct cases of one work table for whizbang to judge. `key` identifies a case in passing_*.sql.
 SELECT concat(md5(c.error), ' ', c.failure_reason, ' ', c.attempts, ' ', c.message_type) AS key, c.*
 FROM (
     SELECT left(p.error, 4000) AS error, p.failure_reason, p.tries AS attempts,

@@ -51,7 +51,7 @@ queries! {
         WHERE s.schedule_id = $1"],
         needs: ["wh_schedules"];
 
-    // Finds messages in our record by operation or by dead letter, even if the dead letter has since been deleted.
+    // Finds messages in the audit log by operation or by dead letter, even if the dead letter has since been deleted.
     // $1 operation or dead letter  $2 limit
     MESSAGES_OF = ["
         SELECT i.message_id AS id
@@ -208,7 +208,7 @@ async fn schedule(tx: &mut ReadTx<'_>, trace: &mut MessageTrace) -> Result<()> {
     Ok(())
 }
 
-/// Finds up to `limit` messages in our record by operation id or dead letter id. Other ids yield nothing.
+/// Finds up to `limit` messages in the audit log by operation id or dead letter id. Other ids yield nothing.
 pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, limit: i64) -> Result<Vec<Uuid>> {
     if !tx.capabilities().operations_readable {
         return Ok(Vec::new());

@@ -1,4 +1,4 @@
--- Finds each message's park, if our record shows it as the last change to the schedule. Any operation that sets the
+-- Finds each message's park, if the audit log shows it as the last change to the schedule. Any operation that sets the
 -- schedule, or moves the row away or back, ends an earlier park. Undone operations are ignored. Broker dead letters
 -- return to the inbox.
 -- $1 message ids  $2 service

@@ -7,7 +7,7 @@ SELECT (extract(epoch FROM pg_catalog.now()) * 1000000)::bigint AS now, pg_catal
        pg_catalog.set_config('standard_conforming_strings', 'on', true);
 -- Describes the service schemas of this database. It is sent with BEGIN, so it takes no parameters.
 --
--- Every relation that the program adapts to is listed. The first list has those whose columns matter, each of which
+-- Every relation that whizbang adapts to is listed. The first list has those whose columns matter, each of which
 -- costs a column lookup. "operations" and "items" reveal our own schema, where to_regclass would fail for a role
 -- without USAGE. The query uses few catalogs and no joins, because a new backend must load all that it touches.
 SELECT c.relnamespace::pg_catalog.regnamespace::text AS schema, c.relname::text AS relation,
@@ -44,7 +44,7 @@ WHERE c.relname = ANY ('{
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx
 }'::name[])
 UNION ALL
--- The service functions that the program adapts to.
+-- The service functions that whizbang adapts to.
 SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
        pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), pg_catalog.has_function_privilege(p.oid, 'EXECUTE'),
        NULL, NULL, NULL

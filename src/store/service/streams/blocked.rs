@@ -45,7 +45,7 @@ pub struct BlockedFilter {
     pub working: bool,
     /// Count the rows behind the heads even where no index finds them.
     pub count_followers: bool,
-    /// The time limit for each unindexed search. If set, large tables are scanned too.
+    /// The timeout for each unindexed search. If set, large tables are scanned too.
     pub scan_limit: Option<Duration>,
     /// The tables that have rows no index finds, if already known. A large table is then scanned only if it is listed.
     pub hidden_in: Option<Vec<WorkTable>>,
@@ -152,7 +152,7 @@ pub fn ask_large_tables() -> Statement {
 }
 
 /// Lists up to `limit` blocked and stalled lanes, longest waiting first, with totals. A search that exceeds its own
-/// time limit is reported as a gap rather than an error.
+/// timeout is reported as a gap rather than an error.
 pub async fn blocked(
     tx: &mut ReadTx<'_>,
     filter: &BlockedFilter,
@@ -171,7 +171,7 @@ pub async fn blocked(
     let tables = tables.filter(|table| filter.tables.is_empty() || filter.tables.contains(table));
     let searches: Vec<Search<'_>> =
         tables.map(|table| Search { table, filter, after, around, limit, cut: cut(table) }).collect();
-    // Put the quick searches first in the batch, because the time limit applies to everything after it.
+    // Put the quick searches first in the batch, because the timeout applies to everything after it.
     let (thorough, quick): (Vec<_>, Vec<_>) = searches.iter().partition(|search| search.is_thorough(&large));
     let limited = Statement::limit(filter.scan_limit.unwrap_or(IN_TIME));
     let quick = quick.into_iter().map(|search| search.ask(false)).chain([limited]);
@@ -256,7 +256,7 @@ impl Search<'_> {
         self.filter.hidden_in.as_ref().map(|tables| tables.contains(&self.table))
     }
 
-    /// Runs either the full search under a time limit, or the indexed search.
+    /// Runs either the full search under a timeout, or the indexed search.
     async fn run(&self, tx: &mut ReadTx<'_>, large: &LargeTables) -> Result<(Vec<HeadRow>, Option<String>)> {
         let why = if self.is_thorough(large) {
             let limit = self.filter.scan_limit;

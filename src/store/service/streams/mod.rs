@@ -1,7 +1,7 @@
 //! Resolves ids to streams and reads the facts needed to explain a stream.
 //!
 //! Era C indexes only the scheduled outbox rows of a stream. So blocking rows are read first, by index, and scans run
-//! last under their own time limit.
+//! last under their own timeout.
 
 mod blocked;
 mod occurrence;
@@ -64,7 +64,7 @@ const EACH: i32 = 20;
 /// How far to search.
 #[derive(Clone, Copy, Debug)]
 pub struct Search {
-    /// The time limit for each unindexed search.
+    /// The timeout for each unindexed search.
     pub scan_limit: Duration,
     /// Whether the user set the limit, in which case large tables are scanned too.
     pub asked: bool,
@@ -112,7 +112,7 @@ struct FirstBatch {
 }
 
 /// Reads the facts needed to explain a stream, given its id or that of a message, event or dead letter. A search that
-/// exceeds its own time limit is reported as a gap rather than an error.
+/// exceeds its own timeout is reported as a gap rather than an error.
 pub async fn examine(tx: &mut ReadTx<'_>, id: Uuid, search: Search) -> Result<StreamFacts> {
     // The id is almost always a stream, in which case it needs no resolving.
     let ask_instances = |tx: &ReadTx<'_>| {
@@ -325,8 +325,7 @@ async fn examine_stream(
         let Some([_, found]) = within_limit(scanned)? else {
             for table in [table].into_iter().chain(scans.map(|(table, _)| table)) {
                 examined.gaps.push(format!(
-                    "the {table} rows of the stream were only partly searched because no index covers \
-                     them and the scan timed out"
+                    "the search of the {table} timed out, so some messages of this stream may be missing"
                 ));
                 if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
                     let lane = Lane { table, perspective: None };

@@ -1,6 +1,6 @@
 -- Reads a stream's waiting outbox rows. A row waits for blocking rows that are strictly earlier (facts §4).
 -- idx_outbox_scheduled_for finds the blockers, and idx_outbox_stream_run finds the rest. Without that index this is a
--- scan and needs a time limit. Rows waiting to be grouped are never followers. They block if $4 is set, and otherwise
+-- scan and needs a timeout. Rows waiting to be grouped are never followers. They block if $4 is set, and otherwise
 -- one of them is returned as an example.
 -- $1 stream  $2 maximum ids of each kind  $3 scan instead of using the index  $4 rows that wait to be grouped block (facts §6.16)
 SELECT

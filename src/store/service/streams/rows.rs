@@ -36,7 +36,7 @@ queries! {
     ];
 }
 
-/// Reads work rows with their owner, event, cursor and, if our record is readable, the operation that scheduled them.
+/// Reads work rows with their owner, event, cursor and, if the audit log is readable, the operation that scheduled them.
 ///
 /// A row's key is returned even if the row cannot be decoded. Pass `table` if all rows are known to be in it; otherwise
 /// all three are searched.

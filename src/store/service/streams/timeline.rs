@@ -32,12 +32,12 @@ queries! {
     MATCHING_EVENTS = [sql!("service/streams/matching_events.sql")];
 
     // The messages of dead letters, with their streams.
-    // $18 limit
+    // $20 limit
     MATCHING_DEAD_LETTERS = [PASSING, "
         SELECT d.source_id AS message_id, d.stream_id
         FROM passing AS d
         WHERE d.stream_id IS NOT NULL
-        LIMIT $18"],
+        LIMIT $20"],
         needs: ["wh_dead_letters"];
 }
 

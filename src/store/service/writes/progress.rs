@@ -91,7 +91,7 @@ impl Progress {
         self.0.get(&event).is_some_and(|rows| rows.iter().any(is_partial))
     }
 
-    /// Takes back the marks of an event's dead letter. `saved` has the rows from before it was inserted, unless an older
+    /// Undoes the marks of an event's dead letter. `saved` has the rows from before it was inserted, unless an older
     /// version made the record. Only the marks are taken from them, because the event may have made progress since.
     pub fn unmark(&mut self, event: Uuid, saved: Option<&[Value]>) {
         let Some(rows) = self.0.get_mut(&event) else { return };

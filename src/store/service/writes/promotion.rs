@@ -71,7 +71,7 @@ queries! {
         SELECT d.dead_letter_id AS id FROM promoted AS d WHERE d.error_text IS DISTINCT FROM d.before ->> 'error'"],
         needs: ["wh_dead_letters"];
 
-    MENDED_TEXTS = [PROMOTED, sql!("service/writes/promote/mended_texts.sql"), rows::UPDATE],
+    CORRECTED_TEXTS = [PROMOTED, sql!("service/writes/promote/corrected_texts.sql"), rows::UPDATE],
         needs: ["function compute_dead_letter_fingerprint"],
         tables: ["wh_dead_letters"];
     CAME_OUT = [PROMOTED, sql!("service/writes/promote/came_out.sql")], needs: ["wh_dead_letters"];
@@ -191,7 +191,7 @@ async fn attempt(
 fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Statement {
     let capabilities = tx.capabilities();
     // The function never adds the error of an outbox row. For the other tables it began to at about the time this column
-    // was added (facts §0: 118 to 121). If that guess is wrong, `mend_texts` corrects the result.
+    // was added (facts §0: 118 to 121). If that guess is wrong, `correct_texts` corrects the result.
     let adds_error =
         table != WorkTable::Outbox && capabilities.column("wh_message_deduplication", "observation_count");
     statement(MOVE)
@@ -205,14 +205,14 @@ fn call(tx: &ReadTx<'_>, table: WorkTable, rows: &Move, generation: &str) -> Sta
 }
 
 /// Ensures that each new dead letter has its row's error exactly once, whatever the service's function stored.
-pub async fn mend_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
+pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> Result<()> {
     let operation = tx.operation_id();
     let find = statement(OTHER_TEXTS).bind(operation);
     let ids: Vec<Uuid> = tx.ids("compare the errors", find.bind(dead_letter_ids.to_vec())).await?;
     if ids.is_empty() {
         return Ok(());
     }
-    statement(MENDED_TEXTS)
+    statement(CORRECTED_TEXTS)
         .bind(operation)
         .bind(ids.clone())
         .update(tx, "save the errors of the rows", "wh_dead_letters", &ERROR)

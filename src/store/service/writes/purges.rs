@@ -1,4 +1,4 @@
-//! Purges finished dead letters, and restores them from the record.
+//! Purges finished dead letters, and restores them from the audit log.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -68,7 +68,7 @@ pub async fn erase(tx: &mut AuditedTx<'_>, streams: &[Uuid]) -> Result<BTreeMap<
     Ok(tx.rows::<(Uuid, i64)>("delete the dead letters", erase).await?.into_iter().collect())
 }
 
-/// Looks up these dead letters in the record of the operation `purge`.
+/// Looks up these dead letters in the audit log of the operation `purge`.
 pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BTreeMap<Uuid, Purged>> {
     tx.capabilities().require_dead_letters()?;
     tx.capabilities().require_operator_schema()?;
@@ -79,7 +79,7 @@ pub async fn purged(tx: &mut ReadTx<'_>, purge: Uuid, ids: &[Uuid]) -> Result<BT
 }
 
 /// Reinserts purged dead letters, skipping those that exist again, and returns their ids. Fails (1) if a stored row
-/// differs from the record.
+/// differs from the audit log.
 pub async fn restore(tx: &mut AuditedTx<'_>, purge: Uuid, purged: &[&Purged]) -> Result<BTreeSet<Uuid>> {
     let messages: Vec<Uuid> = purged.iter().map(|purged| purged.message_id).collect();
     let others = linked::look(tx, &messages).await?;

@@ -55,9 +55,9 @@ queries! {
         WHERE m.message_id = ANY ($1)"],
         needs: ["wh_message_deduplication.observation_count"];
 
-    PUT_BACK = [TO_REPLAY, sql!("service/writes/replay/rows.sql"), rows::INSERT],
+    REQUEUED = [TO_REPLAY, sql!("service/writes/replay/rows.sql"), rows::INSERT],
         needs: ["wh_dead_letters"], tables: ["wh_outbox", "wh_inbox", "wh_perspective_events"];
-    PUT_BACK_SPLIT = [TO_REPLAY, sql!("service/writes/replay/rows.sql"), rows::INSERT_SPLIT],
+    REQUEUED_SPLIT = [TO_REPLAY, sql!("service/writes/replay/rows.sql"), rows::INSERT_SPLIT],
         needs: ["wh_dead_letters", "wh_inbox_state"], tables: ["wh_inbox"];
 }
 
@@ -114,7 +114,7 @@ pub async fn put_back(
     replays: &[Replayed],
     restore_priority: bool,
 ) -> Result<BTreeSet<Uuid>> {
-    let query = if rows::is_split(tx.capabilities(), table.wh_name()) { PUT_BACK_SPLIT } else { PUT_BACK };
+    let query = if rows::is_split(tx.capabilities(), table.wh_name()) { REQUEUED_SPLIT } else { REQUEUED };
     let inserted = about(statement(query), replays)
         .bind(restore_priority)
         .insert(tx, "requeue the messages", table.wh_name(), &Columns::Known)

@@ -1,6 +1,6 @@
 -- Like rows.sql, for both tables of a split inbox. It avoids `inbox_rows` because it compares whole table rows. If the
 -- state row was missing before, the change created one.
--- $1 operation  $2 ordinals of its items  $3 values assigned to each beyond those in the record, if known
+-- $1 operation  $2 ordinals of its items  $3 values assigned to each beyond those in the audit log, if known
 SELECT i.ordinal, w.message_id IS NOT NULL AS here, coalesce(changed.columns, '{}') AS columns
 FROM unnest($2::int[], $3::jsonb[]) AS item (ordinal, given)
 CROSS JOIN LATERAL (

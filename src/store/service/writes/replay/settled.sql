@@ -1,5 +1,5 @@
 -- Images that mark dead letters as recovered, as the service's own recovery does (facts §3.1).
--- $1 dead letters whose messages were put back
+-- $1 dead letters whose messages were requeued
 WITH given AS MATERIALIZED (
     SELECT d.dead_letter_id AS id, jsonb_build_object(
         'recovery_status', 3,

@@ -1,5 +1,7 @@
 //! Assesses a change before it is made: how many items there are, of which kinds, and with which objections.
 
+mod summary;
+
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant as Clock};
@@ -15,21 +17,16 @@ use super::warnings::Warnings;
 use crate::changes::any_verb::{AnyVerb, Forecast, Terms};
 use crate::domain::change::{Action, ItemResult, Outcome, Planned};
 use crate::domain::failure_reason::FailureReason;
+use crate::domain::signature::ErrorGroupKey;
 use crate::domain::tables::table_name;
-use crate::domain::tools::text::truncate_width;
 use crate::error::Result;
 use crate::store::record::bulk::{self, Kinds, Members, Span};
 use crate::store::{AuditedTx, ReadTx};
 use crate::ui::Progress;
 
-/// The time limit for judging items. After that, counts are reported as "at least".
+/// The timeout for judging items. After that, counts are reported as "at least".
 const TIME_LIMIT: Duration = Duration::from_secs(3);
 const PORTION: i64 = 500;
-/// How many values are listed for each grouping.
-const TOP_VALUES: usize = 3;
-/// How many kinds of errors are listed.
-const ERRORS: usize = 5;
-const ERROR_WIDTH: usize = 120;
 const SAMPLES: usize = 5;
 
 #[derive(Debug, Default)]
@@ -52,6 +49,8 @@ pub(super) struct Assessment {
     tried: BTreeMap<String, u64>,
     /// Overridden objections, counted by code and flag.
     overridden: BTreeMap<(&'static str, &'static str), u64>,
+    /// What would happen to the dead letters without a replay, with counts.
+    statuses: Vec<(String, i64)>,
     /// Warnings that are counted over all members, regardless of objections.
     common_warnings: Vec<(String, u64)>,
     warnings: Warnings,
@@ -114,7 +113,7 @@ impl Assessment {
         Ok(assessment)
     }
 
-    /// Groups the members of the current operation, and judges as many as the time limit allows.
+    /// Groups the members of the current operation, and judges as many as the timeout allows.
     pub async fn of_members(
         tx: &mut AuditedTx<'_>,
         verb: &dyn AnyVerb,
@@ -131,10 +130,11 @@ impl Assessment {
             common.push(Group::new("canary", "", canary as u64));
         }
         common.push(Group::new("streams", "", size.streams.unsigned_abs()));
-        let name =
-            |signature: Option<_>| signature.map_or_else(|| "none".to_owned(), |found| format!("{found}"));
-        let mut signatures: Vec<(String, i64)> =
-            seen.signatures.into_iter().map(|(signature, count)| (name(signature), count)).collect();
+        let mut signatures: Vec<(String, i64)> = seen
+            .signatures
+            .into_iter()
+            .map(|(signature, count)| (ErrorGroupKey(signature).to_string(), count))
+            .collect();
         signatures.sort_by(|a, b| (b.1, &a.0).cmp(&(a.1, &b.0)));
         let signature =
             |(signature, count): (String, i64)| Group::new("signature", signature, count.unsigned_abs());
@@ -158,7 +158,8 @@ impl Assessment {
             progress.set(assessment.judged);
         }
         if verb.action() == Action::Replay {
-            let warnings = bulk::warnings(tx, &seen.kinds).await?.into_iter();
+            assessment.statuses = bulk::statuses(&seen.kinds, tx.capabilities().recovery());
+            let warnings = bulk::warnings(tx).await?.into_iter();
             assessment.common_warnings = warnings.map(|(what, count)| (what, count.unsigned_abs())).collect();
         }
         Ok(assessment)
@@ -287,56 +288,6 @@ impl Assessment {
         format!("{} matched, {anyway} can be {past}{allowed}{left}", self.members)
     }
 
-    /// The objections with their counts. An item can count towards several.
-    pub fn against(&self) -> impl Iterator<Item = String> {
-        let objections = self.objections.iter();
-        let objections = objections.map(|((_, flag), (count, message))| (*count, format!("{message}{flag}")));
-        let tried = self.tried.iter().map(|(what, count)| (*count, what.clone()));
-        objections.chain(tried).map(|(count, what)| match count {
-            1 => format!("1 item: {what}"),
-            _ => format!("{count} items, for example: {what}"),
-        })
-    }
-
-    /// One line for each grouping, with the most frequent values first, and then one line for each frequent error.
-    pub fn common(&self) -> Vec<String> {
-        let mut lines: Vec<(&str, Vec<String>, usize)> = Vec::new();
-        let mut errors: Vec<String> = Vec::new();
-        for Group { by, value, span, .. } in self.common.iter().filter(|line| line.by != "all") {
-            // Type names are shown without their assembly.
-            let value = match self.errors.get(value) {
-                Some(error) if *by == "signature" => {
-                    errors.push(format!(
-                        "error: {} {} ({value})",
-                        span.count,
-                        truncate_width(error, ERROR_WIDTH)
-                    ));
-                    continue;
-                }
-                _ => value.split(',').next().unwrap_or_default(),
-            };
-            let text =
-                if value.is_empty() { span.count.to_string() } else { format!("{} {value}", span.count) };
-            match lines.last_mut().filter(|(last, ..)| last == by) {
-                Some((_, values, _)) if values.len() < TOP_VALUES => values.push(text),
-                Some((.., more)) => *more += 1,
-                None => lines.push((by, vec![text], 0)),
-            }
-        }
-        let line = |(by, values, more): (&str, Vec<String>, usize)| {
-            let more = match more {
-                0 => String::new(),
-                1 => ", 1 other".to_owned(),
-                more => format!(", {more} others"),
-            };
-            format!("{by}: {}{more}", values.join(", "))
-        };
-        let more = errors.len().saturating_sub(ERRORS);
-        errors.truncate(ERRORS);
-        errors.extend((more > 0).then(|| format!("error: {more} more")));
-        lines.into_iter().map(line).chain(errors).collect()
-    }
-
     /// The message of an item, prefixed with its type and error.
     pub fn describe(&self, item: &Outcome) -> String {
         match self.subjects.get(&item.named).map(Subject::describe) {
@@ -367,15 +318,6 @@ impl Assessment {
         lines
     }
 
-    /// The warnings as sentences, each with the number of items.
-    pub fn warning_lines(&self) -> Vec<String> {
-        let line = |Group { value, span, at_least, .. }: Group| {
-            let at_least = if at_least { "at least " } else { "" };
-            format!("{at_least}{} {}: {value}", span.count, if span.count == 1 { "item" } else { "items" })
-        };
-        self.warnings().into_iter().map(line).collect()
-    }
-
     fn warnings(&self) -> Vec<Group> {
         let at_least = self.judged < self.members;
         let warning = |what: String, count| Group::new("warning", what, count);
@@ -385,7 +327,8 @@ impl Assessment {
         let warnings = self.warnings.counted().map(|(count, what)| warning(what.to_owned(), count));
         let exact = self.common_warnings.iter().map(|(what, count)| warning(what.clone(), *count));
         let judged: Vec<Group> = warnings.map(|line| Group { at_least, ..line }).collect();
-        overridden.map(|line| Group { at_least, ..line }).chain(exact).chain(judged).collect()
+        let statuses = self.statuses.iter().map(|(what, count)| warning(what.clone(), count.unsigned_abs()));
+        overridden.map(|line| Group { at_least, ..line }).chain(statuses).chain(exact).chain(judged).collect()
     }
 }
 
