@@ -59,7 +59,7 @@ pub enum Command {
     Check(commands::check::Check),
     /// Print Prometheus metrics
     Metrics(commands::metrics::Metrics),
-    /// Watch a service live, or print periodic samples
+    /// Handle an incident on one live screen, or print samples
     Watch(commands::watch::Watch),
     /// Diagnose, park and unpark streams
     #[command(subcommand)]

@@ -28,6 +28,21 @@ pub struct Context<'a> {
 }
 
 impl Context<'_> {
+    /// Makes a context that prints to another console. It takes this one's connection with it.
+    pub fn hand_over<'c>(&mut self, console: &'c mut Console) -> Context<'c> {
+        let unconnected = self.store.another();
+        Context {
+            console,
+            settings: self.settings.clone(),
+            store: std::mem::replace(&mut self.store, unconnected),
+            globals: self.globals.clone(),
+            env: self.env.clone(),
+            argv: self.argv.clone(),
+            clock_is_given: self.clock_is_given,
+            typed_reason: OnceCell::new(),
+        }
+    }
+
     /// Makes relative times use the server's clock, which also produced the timestamps in the rows.
     pub fn adopt_server_clock(&mut self) {
         if let (false, Some(now)) = (self.clock_is_given, self.store.server_now()) {

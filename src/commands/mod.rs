@@ -6,6 +6,7 @@
 pub mod audit;
 pub mod backlog;
 pub mod check;
+mod child_process;
 pub mod classify;
 pub mod completions;
 pub mod config;

@@ -65,6 +65,8 @@ pub(super) fn needs(findings: &[Finding]) -> Vec<Need<'_>> {
 pub(super) struct Postponed {
     /// The check that would report it.
     pub check: &'static str,
+    /// Whether the check was acknowledged. Otherwise this is about held dead letters.
+    pub acknowledged: bool,
     pub text: String,
     pub command: Command,
 }
@@ -78,6 +80,7 @@ pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
         let letters = counted(count, "dead letter", "dead letters");
         Postponed {
             check: "dead-letters",
+            acknowledged: false,
             text: format!("{at_least}{letters}, oldest {}", oldest.ago(vitals.now)),
             command: of(command!("dlq list --status held-by-operator")),
         }
@@ -90,7 +93,7 @@ pub(super) fn postponed(vitals: &Vitals) -> Vec<Postponed> {
         };
         let until = known.until.relative_to(vitals.now);
         let text = format!("{text} (acknowledged by {}, expires {until})", by.actor);
-        Some(Postponed { check: finding.name, text, command: of(Command::new(command)) })
+        Some(Postponed { check: finding.name, acknowledged: true, text, command: of(Command::new(command)) })
     });
     held.into_iter().chain(acknowledged).collect()
 }

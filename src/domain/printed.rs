@@ -127,6 +127,18 @@ impl Command {
         Self { service: service.into().map(str::to_owned), ..self }
     }
 
+    /// The words as they were given.
+    pub fn words(&self) -> &str {
+        &self.words
+    }
+
+    /// The words, arranged so that no value is mistaken for a flag.
+    pub fn arguments(&self) -> String {
+        let mut line = CommandLine::default();
+        line.push(&self.words);
+        line.text()
+    }
+
     /// The full shell line, with the connection flags and, if required, a placeholder for the reason.
     pub fn line(&self) -> String {
         let effect = catalog::effect(&self.words);

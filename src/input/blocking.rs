@@ -1,4 +1,4 @@
-//! Lets a signal end the process while it waits for input.
+//! Changes what a signal does while the process waits for input, or for a child that has the terminal.
 //!
 //! Once a command is running, the runtime handles signals. It can't do that while a read blocks its only thread.
 
@@ -22,4 +22,24 @@ pub fn interruptible<T>(read: impl FnOnce() -> T) -> T {
         READING.store(false, Ordering::SeqCst);
     }
     result
+}
+
+static CHILD_HAS_TERMINAL: AtomicBool = AtomicBool::new(false);
+
+/// While this exists, Ctrl-C stops only the child process, although the terminal signals both.
+pub struct ChildHasTerminal(());
+
+pub fn leave_interrupts_to_child() -> ChildHasTerminal {
+    CHILD_HAS_TERMINAL.store(true, Ordering::SeqCst);
+    ChildHasTerminal(())
+}
+
+impl Drop for ChildHasTerminal {
+    fn drop(&mut self) {
+        CHILD_HAS_TERMINAL.store(false, Ordering::SeqCst);
+    }
+}
+
+pub fn child_has_terminal() -> bool {
+    CHILD_HAS_TERMINAL.load(Ordering::SeqCst)
 }

@@ -3,7 +3,7 @@
 use tokio::process::Command;
 use tokio::signal::unix::{SignalKind, signal};
 
-use crate::input::blocking::stop_reading_on;
+use crate::input::blocking::{child_has_terminal, stop_reading_on};
 
 /// Waits for Ctrl-C, SIGTERM, or the SIGHUP of a closed terminal or ssh session.
 ///
@@ -26,7 +26,7 @@ async fn received(kind: SignalKind) {
     match signal(kind) {
         Ok(mut signal) => {
             stop_reading_on(kind.as_raw_value());
-            signal.recv().await;
+            while signal.recv().await.is_some() && kind == SignalKind::interrupt() && child_has_terminal() {}
         }
         // Without a handler the signal ends the process by itself.
         Err(_) => std::future::pending().await,

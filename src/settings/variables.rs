@@ -33,6 +33,7 @@ pub const VARIABLES: &[Variable] = &[
     variable("WHIZBANG_TICKET", "Default for --ticket"),
     variable(PARENT_OPERATION, "Parent operation for changes; set by a runbook for its steps"),
     variable(PARENT_SERVER, "Server that runbook steps must use; set by the runbook"),
+    variable("WHIZBANG_DISCARD_TYPEAHEAD", "Ignore keys typed before a confirmation prompt; set by `watch`"),
     variable("WHIZBANG_STATEMENT_TIMEOUT", "Statement timeout, such as 30s"),
     variable("WHIZBANG_LOCK_TIMEOUT", "Lock timeout, such as 2s"),
     variable("WHIZBANG_CONNECT_TIMEOUT", "Connection timeout, such as 10s"),

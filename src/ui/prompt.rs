@@ -2,12 +2,17 @@
 
 use dialoguer::console::{Key, Term};
 use dialoguer::{Confirm, Input};
+use nix::sys::termios::{FlushArg, tcflush};
 
 use crate::error::{Error, ExitStatus, Result};
 use crate::view::wrap;
 
 /// Columns reserved for the answer.
 const ANSWER: usize = 12;
+
+/// The triage screen sets this variable for its commands, so that a key meant for the list can't answer a question.
+/// It isn't the default, because scripts may type their answers ahead.
+pub const DISCARD_TYPEAHEAD: &str = "WHIZBANG_DISCARD_TYPEAHEAD";
 
 /// Asks a yes-or-no question that defaults to no.
 pub fn confirm(question: &str) -> Result<bool> {
@@ -17,6 +22,9 @@ pub fn confirm(question: &str) -> Result<bool> {
 
 /// Prints all but the last line of a question and returns that line, because dialoguer can redraw only one line.
 fn last_line(question: &str) -> dialoguer::Result<String> {
+    if std::env::var_os(DISCARD_TYPEAHEAD).is_some() {
+        tcflush(std::io::stdin(), FlushArg::TCIFLUSH).map_err(std::io::Error::from)?;
+    }
     let terminal = Term::stderr();
     let room = usize::from(terminal.size().1).saturating_sub(ANSWER);
     let mut lines = wrap(question, room);

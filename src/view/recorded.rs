@@ -3,8 +3,9 @@
 use std::cmp::Ordering;
 use std::io;
 
-use super::{Cell, Column, Kind, Outline, Page, Summary, Writer};
+use super::{Cell, Column, Kind, Layout, Outline, Page, Summary, Writer};
 use crate::domain::tools::cursor::Cursor;
+use crate::error::{Error, Result};
 
 #[derive(Debug)]
 pub struct Recorded {
@@ -78,6 +79,14 @@ impl Recorded {
             placed.into_iter().take(usize::try_from(limit).unwrap_or(usize::MAX)).unzip();
         let next = self.places.last().filter(|_| more).map(Cursor::to_string);
         self.page = Some(Page { limit, count: self.rows.len() as u64, next });
+    }
+
+    /// The report as it would be printed.
+    pub fn render(self, layout: &Layout) -> Result<String> {
+        let mut text = Vec::new();
+        let writer = Writer::new(&mut text, layout.choose(self.outline.clone())?, layout.clone());
+        self.write(writer).map_err(|error| Error::bug("a report could not be formatted").because(error))?;
+        Ok(String::from_utf8_lossy(&text).into_owned())
     }
 
     pub fn write(self, mut writer: Writer<'_>) -> io::Result<()> {

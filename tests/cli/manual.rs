@@ -309,11 +309,13 @@ fn every_page_with_examples_is_tested() {
     }
 }
 
-/// The words in the picture, some of them coloured. The hourly bars depend on the clock.
-fn text_of(svg: &str) -> String {
+/// The words in the picture, without the numbers and ids, most of which depend on the clock.
+fn text_of(svg: &str) -> Vec<String> {
     let parts = svg.split('<').skip(1).filter(|part| part.starts_with("tspan") || part.starts_with("/tspan"));
-    let words: Vec<&str> = parts.filter_map(|part| part.split_once('>')).map(|(_, text)| text).collect();
-    lasting(&words.join(" ").replace(|letter| ('▁'..='█').contains(&letter), ""))
+    let text: String = parts.filter_map(|part| part.split_once('>')).map(|(_, text)| text).collect();
+    let is_word = |word: &&str| word.len() > 3 && word.chars().all(|letter| letter.is_ascii_alphabetic());
+    let words: std::collections::BTreeSet<&str> = text.split_whitespace().filter(is_word).collect();
+    words.into_iter().map(str::to_owned).collect()
 }
 
 #[test]
@@ -322,9 +324,12 @@ fn the_picture_shows_what_the_program_prints() {
     demo.run(&["demo", "start"]).expect_status(0);
     let program =
         Whizbang::without_database().env("WHIZBANG_DEMO_DIR", demo.0.path()).env("WHIZBANG_PROFILE", "demo");
-    let shown = program.spawn_on_terminal().finish().stdout;
-    let svg = anstyle_svg::Term::new().render_svg(&format!("$ whizbang\n{shown}"));
-    let picture = root().join("docs/overview.svg");
+    let mut terminal = program.args(["watch", "--every", "1h"]).spawn_on_terminal_of(30, 100);
+    terminal.wait_for("all lists", |screen| screen.contains("PayOutSellers") && !screen.contains("loading"));
+    terminal.send("jjjj");
+    terminal.wait_for("the remedies", |screen| screen.contains("d  promote") && screen.contains("q quit"));
+    let svg = anstyle_svg::Term::new().render_svg(&terminal.picture());
+    let picture = root().join("docs/triage.svg");
     if blesses() {
         std::fs::write(picture, svg).unwrap();
     } else {

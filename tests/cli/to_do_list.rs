@@ -115,7 +115,8 @@ async fn scheduled_runs_do_not_bury_what_people_did() {
     assert!(run("audit list -o json").stdout.contains("idle run"));
 
     db.execute(
-        "INSERT INTO whizbang_operator.operations
+        "SET session_replication_role = replica;
+         INSERT INTO whizbang_operator.operations
          SELECT (jsonb_populate_record(o, jsonb_build_object(
              'operation_id', gen_random_uuid(), 'actor', 'cron', 'started_at', o.started_at + n * interval '1 microsecond'))).*
          FROM whizbang_operator.operations AS o, generate_series(-250, 250) AS n WHERE o.actor = 'maria'",

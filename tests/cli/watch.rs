@@ -1,9 +1,10 @@
-//! `watch`: the live screen, restoring the terminal, and samples.
+//! `watch`: the triage screen, restoring the terminal, and samples.
 
 use nix::sys::signal::Signal;
 use serde_json::{Value, json};
 use uuid::Uuid;
 
+use crate::demo::Demo;
 use crate::on_every_era;
 use crate::support::command::{Output, Whizbang};
 use crate::support::data::DeadLetter;
@@ -80,95 +81,194 @@ async fn without_a_terminal_watch_can_only_print_samples() {
     assert!(dumb.stdout.starts_with("service,at,since,"), "{}", dumb.stdout);
 }
 
-#[tokio::test]
-async fn the_screen_leads_to_the_commands_and_runs_none() {
-    let db = TestDatabase::new(Era::C).await;
-    let stream = blocked(&db).await;
-    let before = db.checksum_wh_tables().await;
-    let mut terminal = live(&db);
-    terminal.expect("NEEDS ATTENTION");
-    terminal.expect("1 stream is stuck");
-    terminal.expect("max-attempts-exceeded");
-    terminal.send("j");
-    terminal.expect(&format!("> {stream}  stuck  2h"));
-    terminal.expect("outbox: parked");
+/// Presses a key that starts a change, gives the default reason, answers the question and returns to the list.
+fn decide(terminal: &mut Terminal, key: &str, answer: &str) {
+    terminal.send(key);
+    terminal.expect_screen("Reason [INC-1]:");
     terminal.send("\r");
-    terminal.expect(&format!("stream {stream}"));
-    terminal.expect("whizbang retry ");
-    terminal.expect(&format!("whizbang stream blocked {stream}"));
-    terminal.send("h");
-    terminal.expect("DEAD LETTERS BY REASON");
-    terminal.send("j\r");
-    terminal.expect("whizbang replay --failure-reason max-attempts-exceeded --dry-run");
-    terminal.send("q");
-    let output = terminal.finish();
-    assert_eq!(output.status, 0, "{output:?}");
+    terminal.expect("[y/N]");
+    terminal.send(answer);
+    terminal.expect("Press Enter");
+    terminal.send("\r");
+    terminal.expect("\u{1b}[?1049h");
+}
+
+/// Moves the selection down from the top until its line contains `text`.
+fn select(terminal: &mut Terminal, text: &str) {
+    let selected = |screen: &str| screen.lines().find(|line| line.starts_with('>')).map(str::to_owned);
+    terminal.send(&format!("/\u{15}{text}\r"));
+    terminal.wait_for(text, |screen| screen.contains("Esc clear") && screen.matches(text).count() > 0);
+    terminal.send("g");
+    terminal.wait_for("a selection", |screen| selected(screen).is_some());
+    if !selected(&terminal.wait_for("", |_| true)).unwrap().contains(text) {
+        terminal.send("j");
+    }
+    terminal.wait_for(text, |screen| selected(screen).is_some_and(|line| line.contains(text)));
+}
+
+fn with_reason(db: &TestDatabase, more: &[&str]) -> Terminal {
+    let watch = Whizbang::new(db).args(["watch", "--every", "1s"]).args(more.iter().copied());
+    watch.env("WHIZBANG_REASON", "INC-1").spawn_on_terminal_of(24, 80)
+}
+
+#[tokio::test]
+async fn browsing_changes_and_records_nothing() {
+    let db = TestDatabase::new(Era::C).await;
+    blocked(&db).await;
+    let before = db.checksum_wh_tables().await;
+    let mut terminal = with_reason(&db, &["--read-only"]);
+    terminal.expect_screen(": parked");
+    terminal.send("j");
+    terminal.expect_screen("outbox is stuck");
+    terminal.send("d");
+    terminal.expect_screen("This screen is read-only");
+    terminal.send("\r");
+    terminal.expect_screen("blocked  ");
+    terminal.send("hq");
+    let output = terminal.finish().expect_status(0);
     given_back(&output);
     assert_eq!(db.checksum_wh_tables().await, before);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+}
+
+#[tokio::test]
+async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    blocked(&db).await;
+    let parked = "SELECT count(*) FROM wh_outbox WHERE scheduled_for = 'infinity'";
+    let mut terminal = with_reason(&db, &["--actor", "ada"]);
+    terminal.expect_screen(": parked");
+    // The `y` is typed before the question, so it doesn't answer it.
+    terminal.send("jd\r");
+    terminal.expect("$ whizbang promote");
+    terminal.send("y");
+    terminal.expect("[y/N]");
+    terminal.send("\u{3}");
+    terminal.expect("Press Enter");
+    terminal.send("\r");
+    terminal.expect_screen("promote: interrupted");
+    assert_eq!(db.scalar::<i64>(parked).await, 1);
+
+    decide(&mut terminal, "d", "y");
+    terminal.expect_screen("promote: 1 promoted");
+    terminal.expect_screen("gone");
+    assert_eq!(db.scalar::<i64>(parked).await, 0);
+    let recorded = "SELECT actor || ' ' || reason FROM whizbang_operator.operations WHERE action = 'promote'";
+    assert_eq!(db.scalar::<String>(recorded).await, "ada INC-1");
+    decide(&mut terminal, "u", "y");
+    terminal.expect_screen("undo: 1 undone");
+    assert_eq!(db.scalar::<i64>(parked).await, 1);
+    terminal.send("q");
+    let output = terminal.finish().expect_status(0);
+    let (_, log) = output.stdout.rsplit_once(GIVEN_BACK[0]).unwrap();
+    assert!(log.contains("promote: 1 promoted") && log.contains("whizbang audit show"), "{log}");
+}
+
+#[test]
+fn the_demo_can_be_cleared_in_a_dozen_decisions() {
+    let demo = Demo::new();
+    demo.run(&["demo", "start"]).expect_status(0);
+    let watch =
+        demo.command(&["--profile", "demo", "watch", "--every", "1s"]).env("WHIZBANG_REASON", "INC-1");
+    let mut terminal = watch.spawn_on_terminal_of(60, 120);
+    let decisions = [
+        ("PayOutSellers: at most once", "d", "promote: 1 promoted"),
+        ("StockReserved: parked", "d", "promote: 1 promoted"),
+        ("After an outage", "r", "replay: 6 replayed, 5 skipped"),
+        ("28 dead letters need a decision", "p", "dlq hold: 28 held"),
+        ("12 messages keep failing", "d", "promote: 12 promoted"),
+        ("12 sagas are stuck", "c", "reconcile: 10 of 10"),
+        ("COMPENSATION_FAILED", "c", "saga compensate: 1 compensated"),
+        ("COMPENSATION_FAILED", "c", "saga compensate: 1 compensated"),
+        ("invariant findings are open", "a", "check: 1 acknowledged"),
+        ("messages have waited", "a", "check: 1 acknowledged"),
+    ];
+    for (row, key, result) in decisions {
+        terminal.wait_for(row, |screen| {
+            screen.contains(row) && !screen.contains("loading") && !screen.contains("gone")
+        });
+        select(&mut terminal, row);
+        decide(&mut terminal, key, "y");
+        terminal.expect_screen(result);
+        if key != "r" && !result.starts_with("reconcile") {
+            terminal.expect_screen("gone");
+        }
+        terminal.send("/\u{15}\rg");
+        terminal.wait_for("no filter", |screen| !screen.contains("Esc clear"));
+    }
+    terminal.expect_screen("Nothing needs attention");
+    terminal.send("q");
+    assert!(terminal.finish().expect_status(0).stdout.contains("On hold: 44 dead letters"));
 }
 
 #[tokio::test]
 async fn the_screen_follows_what_happens() {
     let db = TestDatabase::new(Era::C).await;
     let mut terminal = live(&db);
-    let waiting = |count: u8| format!("{:<12}  {count:>7}", "outbox");
-    terminal.expect(&waiting(0));
+    terminal.expect_screen("Backlog 0");
     db.insert(Row::outbox()).await;
-    terminal.expect(&waiting(1));
-    terminal.expect("in and");
+    terminal.expect_screen("Backlog 1");
+    terminal.expect_screen("New dead letters 0/min");
     terminal.send("q");
-    assert_eq!(terminal.finish().status, 0);
+    terminal.finish().expect_status(0);
 }
 
 #[tokio::test]
 async fn the_terminal_is_restored_on_every_exit() {
     let db = TestDatabase::new(Era::C).await;
     let mut terminal = live(&db);
-    terminal.expect("waiting");
+    terminal.expect_screen("waiting");
     terminal.send("\u{3}");
-    let output = terminal.finish();
-    assert_eq!(output.status, 130, "{output:?}");
-    given_back(&output);
-    let mut terminal = live(&db);
-    terminal.expect("waiting");
+    given_back(&terminal.finish().expect_status(130));
+    let terminal = live(&db);
+    terminal.expect_screen("waiting");
     terminal.signal(Signal::SIGTERM);
-    let output = terminal.finish();
-    assert_eq!(output.status, 130, "{output:?}");
+    let output = terminal.finish().expect_status(130);
     given_back(&output);
     let told = output.stdout.find("interrupted").unwrap();
-    assert!(output.stdout.find(GIVEN_BACK[0]).unwrap() < told, "what is told after it stays on the terminal");
+    assert!(output.stdout.find(GIVEN_BACK[0]).unwrap() < told, "the message stays on the terminal");
 }
 
 #[tokio::test]
-async fn a_small_terminal_shows_what_is_chosen() {
+async fn a_small_terminal_shows_the_selection() {
     let db = TestDatabase::new(Era::C).await;
-    let stream = blocked(&db).await;
+    blocked(&db).await;
     let mut terminal = live(&db);
-    terminal.expect("STREAMS, ");
+    terminal.expect_screen(": parked");
     terminal.send("j");
-    terminal.resize(3, 20);
-    terminal.expect(&format!("> {}…", &stream.to_string()[..17]));
-    terminal.resize(1, 1);
-    terminal.send("j");
-    terminal.resize(24, 80);
-    // The first redraw may come from the timer. By the second, the resize has been noticed.
-    terminal.expect("DEAD LETTERS BY REASON");
-    terminal.expect("DEAD LETTERS BY REASON");
+    terminal.resize(8, 60);
+    terminal.wait_for("the selected row", |screen| {
+        screen.lines().any(|line| line.starts_with('>') && line.contains(": parked"))
+            && screen.contains("q quit")
+    });
     terminal.send("q");
-    let output = terminal.finish();
-    assert_eq!(output.status, 0, "{output:?}");
-    given_back(&output);
+    given_back(&terminal.finish().expect_status(0));
+}
+
+#[tokio::test]
+async fn keys_work_while_the_database_is_slow() {
+    let db = TestDatabase::new(Era::C).await;
+    blocked(&db).await;
+    let mut terminal = with_reason(&db, &["--lock-timeout", "1h", "--statement-timeout", "1h"]);
+    terminal.expect_screen(": parked");
+    let mut other = db.connect().await;
+    sqlx::raw_sql("BEGIN; LOCK TABLE wh_outbox").execute(&mut other).await.unwrap();
+    let waiting = "EXISTS (SELECT FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock')";
+    db.until(&format!("SELECT {waiting}")).await;
+    terminal.send("?");
+    terminal.expect_screen("mark a row");
+    terminal.send(" q");
+    given_back(&terminal.finish().expect_status(0));
+    db.until(&format!("SELECT NOT {waiting}")).await;
 }
 
 #[tokio::test]
 async fn a_server_that_goes_away_is_reported_on_the_screen() {
     let db = TestDatabase::on_private_server(Era::C).await;
     let mut terminal = live(&db);
-    terminal.expect("waiting");
+    terminal.expect_screen("waiting");
     db.cluster().stop();
-    terminal.expect("refresh failed");
+    terminal.expect_screen("Refresh failed");
     terminal.send("q");
-    let output = terminal.finish();
-    assert_eq!(output.status, 0, "{output:?}");
-    given_back(&output);
+    given_back(&terminal.finish().expect_status(0));
 }

@@ -1,4 +1,4 @@
-//! A pseudo-terminal for testing prompts. It emulates nothing, so the transcript has the bytes as they were written.
+//! A pseudo-terminal. It keeps both the bytes as they were written, and the screen that they draw.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -26,9 +26,9 @@ pub struct Terminal {
     name: PathBuf,
 }
 
-#[derive(Default)]
 struct Screen {
     bytes: Vec<u8>,
+    emulator: vt100::Parser,
     ended: bool,
 }
 
@@ -46,7 +46,9 @@ impl Terminal {
         drop(command);
         let keyboard = File::from(pair.master);
         let mut output = keyboard.try_clone().unwrap();
-        let screen = Arc::new((Mutex::new(Screen::default()), Condvar::new()));
+        let screen =
+            Screen { bytes: Vec::new(), emulator: vt100::Parser::new(rows, columns, 0), ended: false };
+        let screen = Arc::new((Mutex::new(screen), Condvar::new()));
         let shared = Arc::clone(&screen);
         thread::spawn(move || {
             let mut buffer = [0; 4096];
@@ -55,6 +57,7 @@ impl Terminal {
                 let length = output.read(&mut buffer).unwrap_or(0);
                 let mut screen = shared.0.lock().unwrap();
                 screen.bytes.extend_from_slice(&buffer[..length]);
+                screen.emulator.process(&buffer[..length]);
                 screen.ended = length == 0;
                 shared.1.notify_all();
                 if length == 0 {
@@ -71,6 +74,7 @@ impl Terminal {
 
     /// Resizes the terminal and notifies whizbang.
     pub fn resize(&self, rows: u16, columns: u16) {
+        self.screen.0.lock().unwrap().emulator.screen_mut().set_size(rows, columns);
         let (rows, columns) = (rows.to_string(), columns.to_string());
         let mut stty = Command::new("stty");
         stty.arg("-F").arg(&self.name).args(["rows", &rows, "cols", &columns]);
@@ -99,6 +103,44 @@ impl Terminal {
             }
             screen = changed.wait_timeout(screen, left).unwrap().0;
         }
+    }
+
+    /// Waits until the screen shows `text`.
+    #[track_caller]
+    pub fn expect_screen(&self, text: &str) {
+        self.wait_for(text, |screen| screen.contains(text));
+    }
+
+    /// Waits until the screen meets a condition, and returns its text. Fails the test after 30 seconds.
+    #[track_caller]
+    pub fn wait_for(&self, what: &str, condition: impl Fn(&str) -> bool) -> String {
+        let (screen, changed) = &*self.screen;
+        let waits = |screen: &mut Screen| !screen.ended && !condition(&screen.emulator.screen().contents());
+        let (screen, _) = changed.wait_timeout_while(screen.lock().unwrap(), LIMIT, waits).unwrap();
+        let text = screen.emulator.screen().contents();
+        assert!(condition(&text), "{what:?} did not appear; the screen shows:\n{text}");
+        text
+    }
+
+    /// The lines of the screen, with escape sequences only for colours and styles.
+    pub fn picture(&self) -> String {
+        let screen = self.screen.0.lock().unwrap();
+        let screen = screen.emulator.screen();
+        let (rows, columns) = screen.size();
+        let cell = |cell: &vt100::Cell| {
+            let colour = if let vt100::Color::Idx(index) = cell.fgcolor() {
+                format!(";38;5;{index}")
+            } else {
+                String::new()
+            };
+            let flags = [(cell.bold(), ";1"), (cell.dim(), ";2"), (cell.inverse(), ";7")];
+            let flags: String =
+                flags.into_iter().filter_map(|(is_set, code)| is_set.then_some(code)).collect();
+            format!("\u{1b}[0{colour}{flags}m{}", if cell.has_contents() { cell.contents() } else { " " })
+        };
+        let line =
+            |row| (0..columns).filter_map(|column| screen.cell(row, column)).map(cell).collect::<String>();
+        (0..rows).map(|row| line(row) + "\u{1b}[0m\n").collect()
     }
 
     /// Types keys: `\r` is the return key, `\u{3}` Ctrl-C, `\u{4}` Ctrl-D.

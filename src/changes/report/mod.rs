@@ -64,10 +64,17 @@ fn reason(ResultGroup { result, count, message, .. }: &ResultGroup) -> String {
     format!("{count} {result}{message}")
 }
 
-fn warnings_of<'o>(outcomes: impl Iterator<Item = &'o Outcome>) -> Warnings {
+/// Prints the warnings of the items that are, or would be, changed.
+fn warn_of_items(console: &mut Console, outcomes: &[Outcome]) {
+    let changed =
+        outcomes.iter().filter(|outcome| matches!(outcome.result, ItemResult::Done | ItemResult::Pending));
     let mut warnings = Warnings::default();
-    outcomes.for_each(|outcome| warnings.add(&outcome.named, &outcome.warnings));
-    warnings
+    changed.clone().for_each(|outcome| warnings.add(&outcome.named, &outcome.warnings));
+    match outcomes {
+        // There is no need to say which item is meant.
+        [_] => changed.flat_map(|outcome| &outcome.warnings).for_each(|warning| console.warn(warning)),
+        _ => warnings.lines().for_each(|line| console.warn(&line)),
+    }
 }
 
 /// Describes the change before the prompt, with the same numbers as the prompt.
@@ -81,8 +88,7 @@ pub(super) fn before(console: &mut Console, action: Action, assessment: &Assessm
                 _ => console.warn(&line),
             }
         }
-        let done = assessment.items.iter().filter(|item| item.result == ItemResult::Done);
-        warnings_of(done).lines().for_each(|line| console.warn(&line));
+        warn_of_items(console, &assessment.items);
     } else {
         assessment.common().iter().for_each(|line| console.note(&format!("  {line}")));
         assessment.warning_lines(wide).iter().for_each(|line| console.warn(line));
@@ -160,8 +166,7 @@ impl<'a> ItemReport<'a> {
         summary.extend(tally.fields().into_iter().map(|(key, value)| (key.to_owned(), value)));
         let written = context.console.emit(stage.kind(), &rows, None, &summary);
         if warn && context.console.layout().is_for_people() {
-            let touched = settled.outcomes.iter().filter(touched);
-            warnings_of(touched).lines().for_each(|line| context.console.warn(&line));
+            warn_of_items(context.console, &settled.outcomes);
         }
         let subtotals = Subtotals::of(settled.outcomes.iter().map(|outcome| (outcome.code.as_deref(), 1)));
         context.console.note(&totals(action.name(), tally, subtotals, is_preview));

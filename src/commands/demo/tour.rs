@@ -114,14 +114,17 @@ fn quoted(word: &str) -> String {
 
 fn closing(program: &str) -> String {
     let next = [
-        ("--profile demo watch", "monitor the service live"),
         ("--profile demo saga stuck", "list stuck checkouts"),
         ("--profile demo dlq campaigns", "see what the service is retrying"),
         ("demo start --fresh", "reset the incident"),
         ("demo stop", "stop the server"),
     ];
     let lines = next.map(|(words, what)| format!("  {program} {words:<28}  {what}\n"));
-    format!("\nThe demo server is still running, so you can try any command:\n\n{}", lines.concat())
+    format!(
+        "\nThe demo server is still running, so you can try any command:\n\n{}\n\
+         To handle the rest of the incident from one screen, run:\n\n  {program} --profile demo watch\n",
+        lines.concat()
+    )
 }
 
 #[cfg(test)]

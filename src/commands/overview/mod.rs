@@ -2,7 +2,7 @@
 
 mod screen;
 
-pub(super) use screen::screen;
+pub(super) use screen::{live_instances, table};
 
 use clap::Args;
 use serde_json::json;
@@ -61,7 +61,7 @@ impl Overview {
                 notes.retain(|note| Some(note) != shown.as_ref());
             }
             let database = context.store.target().database.value.as_str();
-            let draw = if context.fleet_member().is_some() { screen::brief } else { screen };
+            let draw = if context.fleet_member().is_some() { screen::brief } else { screen::screen };
             let screens: Vec<String> =
                 services.iter().map(|service| draw(service, database, layout)).collect();
             context.console.print_styled(&screens.join("\n"))?;

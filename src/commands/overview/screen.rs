@@ -11,18 +11,17 @@ use crate::domain::check::State;
 use crate::domain::printed::{Command, command};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::duration::coarse;
-use crate::domain::tools::text::{escape_terminal, truncate_width};
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::{counted, escape_terminal, truncate_width};
 use crate::domain::work_row::WorkState;
 use crate::store::service::parts::Part;
-use crate::view::{Layout, wrap};
+use crate::view::{Layout, sparkline, wrap};
 
 /// The width to use without a terminal.
 const WIDTH: usize = 80;
 const INDENT: usize = 2;
 /// A text that is wider than this gets its command on the next line.
 const MAX_TEXT_BEFORE_COMMAND: usize = 44;
-/// The levels of the chart of dead letters per hour.
-const BARS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
 const URGENT: Style = AnsiColor::Red.on_default().bold();
 const SOON: Style = AnsiColor::Yellow.on_default();
@@ -74,7 +73,7 @@ pub(super) fn brief(service: &Vitals, database: &str, layout: &Layout) -> String
     top(service, database, layout).text.replace("\n\n", "\n")
 }
 
-pub(in crate::commands) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
+pub(super) fn screen(service: &Vitals, database: &str, layout: &Layout) -> String {
     let mut screen = top(service, database, layout);
     screen.section(CALM, "NOT AVAILABLE IN THIS DATABASE", without_result(not_applicable(&service.findings)));
     if let Some(automatic) = automatic(service) {
@@ -112,13 +111,15 @@ fn starved(service: &Vitals) -> Option<Line> {
     Some(Line { style: URGENT, text, command: Some(promote.of(service.service.as_str())) })
 }
 
-fn instances(service: &Vitals, layout: &Layout) -> String {
+pub(in crate::commands) fn live_instances(service: &Vitals) -> String {
     let Some((live, gone)) = service.instances() else { return "instances unknown".to_owned() };
-    let mut text = if live == 1 { "1 live instance".to_owned() } else { format!("{live} live instances") };
-    if gone > 0 {
-        text.push_str(&format!(", {gone} gone"));
-    }
-    if let Some(last) = service.last_heartbeat() {
+    let gone = if gone > 0 { format!(", {gone} gone") } else { String::new() };
+    counted(live, "live instance", "live instances") + &gone
+}
+
+fn instances(service: &Vitals, layout: &Layout) -> String {
+    let mut text = live_instances(service);
+    if let Some(last) = service.last_heartbeat().filter(|_| service.instances().is_some()) {
         text.push_str(&format!(", last heartbeat {}", last.ago(layout.now)));
     }
     text
@@ -207,42 +208,11 @@ impl Screen {
     }
 
     fn tables(&mut self, service: &Vitals, layout: &Layout) {
-        const HEADS: [&str; 6] = ["waiting", "running", "retrying", "parked", "failing", "oldest"];
-        if service.states.is_none() {
-            return;
-        }
-        let rows = WorkTable::ALL.map(|table| {
-            let is_part = table == WorkTable::Outbox && service.parts.contains(&Part::Outbox);
-            let more = if is_part { "+" } else { "" };
-            let count = |count: Option<i64>| format!("{}{more}", count.unwrap_or_default());
-            let oldest = service.oldest_waiting(table).and_then(|oldest| layout.now.since(oldest));
-            let name = if table == WorkTable::Perspective { "projections" } else { table.name() };
-            let cells = [
-                count(service.rows(table, WorkState::Waiting)),
-                count(service.rows(table, WorkState::Leased)),
-                count(service.rows(table, WorkState::Retrying)),
-                count(service.rows(table, WorkState::Parked)),
-                count(service.poison(table)),
-                oldest.map_or_else(
-                    || if is_part { "?" } else { "-" }.to_owned(),
-                    |age| format!("{}{more}", coarse(age)),
-                ),
-            ];
-            (name, cells)
-        });
-        let widths: Vec<usize> = (0..HEADS.len())
-            .map(|column| {
-                rows.iter().map(|(_, cells)| cells[column].len()).max().unwrap_or(0).max(HEADS[column].len())
-            })
-            .collect();
-        let aligned = |name: &str, cells: &[&str]| {
-            let cells = cells.iter().zip(&widths).map(|(cell, width)| format!("  {cell:>width$}"));
-            format!("{name:<12}{}", cells.collect::<String>())
-        };
-        self.text.push('\n');
-        self.line(CALM, &aligned("", &HEADS));
-        for (name, cells) in &rows {
-            self.line(Style::new(), &aligned(name, &cells.each_ref().map(String::as_str)));
+        for (index, line) in table(service, layout.now).iter().enumerate() {
+            if index == 0 {
+                self.text.push('\n');
+            }
+            self.line(if index == 0 { CALM } else { Style::new() }, line);
         }
     }
 
@@ -258,8 +228,8 @@ impl Screen {
             (_, Some(last)) if service.parts.contains(&Part::DeadLetters) => {
                 format!("At least {} dead letters in the last 24h ({last})", hours.iter().sum::<i64>())
             }
-            (most, Some(last)) => {
-                let bars: String = hours.iter().map(|count| bar(*count, most)).collect();
+            (_, Some(last)) => {
+                let bars = sparkline(&hours);
                 format!("Dead letters per hour, last 24h  {bars}  {last}")
             }
         };
@@ -268,9 +238,40 @@ impl Screen {
     }
 }
 
-/// Rounds up, so that only zero gets the lowest bar.
-fn bar(count: i64, most: i64) -> char {
-    let steps = i64::try_from(BARS.len()).unwrap_or(1) - 1;
-    let height = (count * steps + most - 1) / most.max(1);
-    usize::try_from(height).ok().and_then(|height| BARS.get(height)).copied().unwrap_or(BARS[0])
+/// The lines of the table of work rows, the heading first.
+pub(in crate::commands) fn table(service: &Vitals, now: Instant) -> Vec<String> {
+    const HEADS: [&str; 6] = ["waiting", "running", "retrying", "parked", "failing", "oldest"];
+    if service.states.is_none() {
+        return Vec::new();
+    }
+    let rows = WorkTable::ALL.map(|table| {
+        let is_part = table == WorkTable::Outbox && service.parts.contains(&Part::Outbox);
+        let more = if is_part { "+" } else { "" };
+        let count = |count: Option<i64>| format!("{}{more}", count.unwrap_or_default());
+        let oldest = service.oldest_waiting(table).and_then(|oldest| now.since(oldest));
+        let name = if table == WorkTable::Perspective { "projections" } else { table.name() };
+        let cells = [
+            count(service.rows(table, WorkState::Waiting)),
+            count(service.rows(table, WorkState::Leased)),
+            count(service.rows(table, WorkState::Retrying)),
+            count(service.rows(table, WorkState::Parked)),
+            count(service.poison(table)),
+            oldest.map_or_else(
+                || if is_part { "?" } else { "-" }.to_owned(),
+                |age| format!("{}{more}", coarse(age)),
+            ),
+        ];
+        (name, cells)
+    });
+    let widths: Vec<usize> = (0..HEADS.len())
+        .map(|column| {
+            rows.iter().map(|(_, cells)| cells[column].len()).max().unwrap_or(0).max(HEADS[column].len())
+        })
+        .collect();
+    let aligned = |name: &str, cells: &[&str]| {
+        let cells = cells.iter().zip(&widths).map(|(cell, width)| format!("  {cell:>width$}"));
+        format!("{name:<12}{}", cells.collect::<String>())
+    };
+    let lines = rows.iter().map(|(name, cells)| aligned(name, &cells.each_ref().map(String::as_str)));
+    [aligned("", &HEADS)].into_iter().chain(lines).collect()
 }

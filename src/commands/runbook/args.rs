@@ -1,6 +1,5 @@
 //! The arguments of `runbook`, and the settings that its steps inherit.
 
-use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -8,16 +7,16 @@ use clap::Args;
 use super::file;
 use super::process::Launcher;
 use super::steps::Steps;
+use crate::commands::child_process;
 use crate::commands::running_alone::AloneFlags;
 use crate::context::Context;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
 use crate::domain::shell::quote_argument;
-use crate::domain::tools::duration;
 use crate::domain::tools::text::contains_control;
 use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
-use crate::settings::{Env, PARENT_OPERATION, PARENT_SERVER, configured_redactor};
+use crate::settings::{Env, PARENT_OPERATION, configured_redactor};
 use crate::ui::Console;
 
 #[derive(Args, Clone, Debug)]
@@ -126,39 +125,12 @@ impl RunbookArgs {
 }
 
 /// Passes the runbook's settings on to its steps.
-///
-/// They go into environment variables, so that no password appears in the arguments of a process.
 pub fn launcher(context: &Context<'_>, book: &Runbook, parent: Option<uuid::Uuid>) -> Result<Launcher> {
-    let connection = &context.globals.connection;
-    let mut env = context.env.clone();
-    let mut set = |name: &str, value: Option<OsString>| {
-        if let Some(value) = value {
-            env = std::mem::take(&mut env).with(name, value);
-        }
-    };
-    let duration = |limit: Option<std::time::Duration>| limit.map(|limit| duration::argument(limit).into());
-    // A profile given by flag must not conflict with an inherited URL, and vice versa.
-    if connection.profile.is_some() {
-        set("WHIZBANG_DATABASE_URL", Some(OsString::new()));
-    }
-    if connection.database_url.is_some() {
-        set("WHIZBANG_PROFILE", Some(OsString::new()));
-    }
-    set("WHIZBANG_DATABASE_URL", connection.database_url.clone().map(Into::into));
-    set("WHIZBANG_PROFILE", connection.profile.clone().map(Into::into));
-    set("WHIZBANG_SCHEMA", connection.schemas.first().cloned().map(Into::into));
-    set("WHIZBANG_PARTIAL_VIEW", connection.partial_view.then(|| "1".into()));
-    set("WHIZBANG_STATEMENT_TIMEOUT", duration(connection.statement_timeout));
-    set("WHIZBANG_LOCK_TIMEOUT", duration(connection.lock_timeout));
-    set("WHIZBANG_CONNECT_TIMEOUT", duration(connection.connect_timeout));
-    // The runbook's timeout covers the whole run, not each step.
-    set("WHIZBANG_TIMEOUT", Some(OsString::new()));
-    set("WHIZBANG_ACTOR", connection.actor.clone().map(Into::into));
-    set("WHIZBANG_REASON", book.reason.clone().map(Into::into));
-    set("WHIZBANG_TICKET", book.ticket.clone().map(Into::into));
-    set(PARENT_OPERATION, Some(parent.map(|parent| parent.to_string()).unwrap_or_default().into()));
-    // The runbook's lock is valid only on its own server.
-    set(PARENT_SERVER, Some(context.store.target().place().into()));
+    let own = [
+        ("WHIZBANG_REASON", book.reason.clone()),
+        ("WHIZBANG_TICKET", book.ticket.clone()),
+        (PARENT_OPERATION, Some(parent.map(|parent| parent.to_string()).unwrap_or_default())),
+    ];
     let output = &context.globals.output;
     let mut flags = Vec::new();
     if output.quiet {
@@ -168,6 +140,5 @@ pub fn launcher(context: &Context<'_>, book: &Runbook, parent: Option<uuid::Uuid
         flags.push("--no-color");
     }
     flags.extend(std::iter::repeat_n("--verbose", usize::from(output.verbose)));
-    let variables = env.variables().iter().filter(|(_, value)| !value.is_empty());
-    Launcher::new(flags, variables.map(|(name, value)| (name.clone(), value.clone())).collect())
+    Launcher::new(flags, child_process::environment(context, own))
 }

@@ -5,14 +5,12 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::Stdio;
-use std::time::{Duration, Instant};
 
-use nix::sys::signal::{Signal, kill};
-use nix::unistd::Pid;
 use serde_json::Value;
 use tokio::io::AsyncReadExt;
-use tokio::process::{Child, Command};
+use tokio::process::Command;
 
+use crate::commands::child_process::{ChildGuard, GRACE};
 use crate::domain::printed::program;
 use crate::domain::runbook::{Step, StepOutput};
 use crate::domain::tools::duration;
@@ -21,9 +19,6 @@ use crate::settings::{Env, PARENT_OPERATION};
 
 /// The most bytes of a step's output that are kept. No report should come near this.
 const LONGEST_OUTPUT: u64 = 16 * 1024 * 1024;
-/// How long a step gets to cancel its statement after a timeout or a request to stop.
-const GRACE: Duration = Duration::from_secs(15);
-const POLL: Duration = Duration::from_millis(20);
 
 /// Starts steps with the flags and environment that they share.
 pub struct Launcher {
@@ -60,7 +55,7 @@ impl Launcher {
         let cannot = |cause: std::io::Error| {
             Error::new(ExitStatus::Failed, format!("could not run step `{}`", step.name)).because(cause)
         };
-        let mut running = RunningStep(command.spawn().map_err(cannot)?);
+        let mut running = ChildGuard(command.spawn().map_err(cannot)?);
         let ended = async {
             let mut printed = Vec::new();
             if let Some(pipe) = running.0.stdout.take() {
@@ -112,28 +107,6 @@ pub fn stop_with_parent(env: &Env) {
     #[cfg(target_os = "linux")]
     if env.var(PARENT_OPERATION).is_some() {
         // If this fails, the step can outlive the runbook but otherwise works.
-        let _ = nix::sys::prctl::set_pdeathsig(Signal::SIGTERM);
-    }
-}
-
-/// Stops the step when dropped, which happens on Ctrl-C and when the runbook times out.
-struct RunningStep(Child);
-
-impl Drop for RunningStep {
-    fn drop(&mut self) {
-        let Some(id) = self.0.id().and_then(|id| i32::try_from(id).ok()) else { return };
-        if !matches!(self.0.try_wait(), Ok(None)) {
-            return;
-        }
-        // SIGTERM lets the step roll back. It may have exited in the meantime.
-        let _ = kill(Pid::from_raw(id), Signal::SIGTERM);
-        let begun = Instant::now();
-        while begun.elapsed() < GRACE {
-            if !matches!(self.0.try_wait(), Ok(None)) {
-                return;
-            }
-            std::thread::sleep(POLL);
-        }
-        let _ = self.0.start_kill();
+        let _ = nix::sys::prctl::set_pdeathsig(nix::sys::signal::Signal::SIGTERM);
     }
 }

@@ -1,9 +1,9 @@
-//! `whizbang watch`: follows a service on a live screen or as a stream of samples.
+//! `whizbang watch`: follows a service on the triage screen or as a stream of samples.
 
-mod panel;
+mod pace;
 mod run;
 mod sample;
-mod view;
+mod triage;
 
 pub use run::Watch;
 pub use sample::KIND;

@@ -34,7 +34,7 @@ pub struct Sample {
 
 /// Rows inserted and deleted between two samples, according to the server's counters.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Flow {
+struct Flow {
     pub stored: i64,
     pub taken: i64,
 }
@@ -56,7 +56,7 @@ impl Sample {
     }
 
     /// A table's flow since the previous sample. `None` for the first sample, or if the counters were reset in between.
-    pub(super) fn flow(&self, table: &str) -> Option<Flow> {
+    fn flow(&self, table: &str) -> Option<Flow> {
         let of = |counters: &[Counter]| counters.iter().find(|counter| counter.table_name == table).cloned();
         let (now, then) = (of(&self.counters)?, of(&self.previous_counters)?);
         let flow = Flow { stored: now.stored - then.stored, taken: now.taken - then.taken };
@@ -74,6 +74,11 @@ impl Sample {
 
     fn died(&self) -> Option<i64> {
         self.vitals.dead_letters.as_ref().and(self.flow("wh_dead_letters")).map(|flow| flow.stored)
+    }
+
+    pub(super) fn dead_letters_per_minute(&self) -> Option<i64> {
+        let millis = i64::try_from(self.vitals.now.since(self.since?)?.as_millis()).ok()?;
+        (self.died()? * 60_000).checked_div(millis)
     }
 
     fn reasons(&self) -> Option<Rows> {
@@ -94,7 +99,7 @@ impl TableRow {
 }
 
 /// The short name of the table that a lane is in.
-pub(super) fn table_of(lane: &Blocked) -> String {
+fn table_of(lane: &Blocked) -> String {
     WorkTable::from_wh_name(&lane.place.table)
         .map_or_else(|| lane.place.table.clone(), |table| table.name().to_owned())
 }

@@ -1,0 +1,276 @@
+//! The state of the screen, and what each key does to it. Nothing here reads the database or the terminal.
+
+use std::collections::VecDeque;
+
+use crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
+use tui_input::Input;
+use tui_input::backend::crossterm::EventHandler;
+use uuid::Uuid;
+
+use super::keys::{BINDINGS, Chosen};
+use super::page::Page;
+use super::row::{Band, Details, Row, Section, Target};
+use crate::domain::catalog::{self, Effect};
+use crate::domain::printed::{Command, NAMES};
+use crate::domain::tools::instant::Instant;
+
+/// How far Page Up and Page Down move.
+const PAGE: isize = 10;
+
+/// What the caller must do after a key.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Action {
+    Nothing,
+    /// Run this command line, which lacks only the program's name and the connection flags.
+    Run(Vec<String>),
+    Quit,
+    Interrupt,
+}
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub enum Mode {
+    #[default]
+    List,
+    /// The arrow keys scroll the details, which are at this line.
+    Details(u16),
+    Help,
+    Filter,
+    Command,
+    /// This command is waiting for its reason.
+    Reason(Vec<String>),
+}
+
+/// The figures of the latest sample, and their history.
+#[derive(Debug)]
+pub struct Vitals {
+    /// The server's time of the sample.
+    pub now: Instant,
+    pub instances: String,
+    /// The overview's table of work rows.
+    pub table: Vec<String>,
+    pub is_complete: bool,
+    /// The backlog and the new dead letters per minute, oldest first.
+    pub trend: VecDeque<(i64, Option<i64>)>,
+}
+
+#[derive(Debug)]
+pub struct Board {
+    /// The service, database and environment.
+    pub title: String,
+    pub is_production: bool,
+    pub read_only: bool,
+    pub vitals: Vitals,
+    pub first: Page,
+    /// The pages that were opened with Enter.
+    pub opened: Vec<Page>,
+    pub mode: Mode,
+    pub input: Input,
+    /// The last reason, which is offered again.
+    pub reason: String,
+    /// The output of the command that explains a row.
+    pub report: Option<(Details, Vec<String>)>,
+    /// A remark about the last key or command.
+    pub notice: Option<String>,
+    /// Why there is no newer sample.
+    pub trouble: Option<String>,
+}
+
+impl Board {
+    pub fn new(title: String, vitals: Vitals) -> Self {
+        let (first, opened, mode, input, reason, report, notice, trouble) = Default::default();
+        let (is_production, read_only) = (false, false);
+        Self {
+            title,
+            is_production,
+            read_only,
+            vitals,
+            first,
+            opened,
+            mode,
+            input,
+            reason,
+            report,
+            notice,
+            trouble,
+        }
+    }
+
+    pub fn page(&self) -> &Page {
+        self.opened.last().unwrap_or(&self.first)
+    }
+
+    pub fn page_mut(&mut self) -> &mut Page {
+        self.opened.last_mut().unwrap_or(&mut self.first)
+    }
+
+    pub fn chosen(&self) -> Chosen<'_> {
+        let last_change = self.log().iter().rev().find_map(|row| match row.target {
+            Target::Change(id) => Some(id),
+            _ => None,
+        });
+        Chosen { last_change, ..self.page().chosen() }
+    }
+
+    /// The commands that were run from this screen, oldest first.
+    pub fn log(&self) -> &[Row] {
+        self.first
+            .sections
+            .last()
+            .filter(|section| section.band == Band::Log)
+            .map_or(&[], |section| &section.rows)
+    }
+
+    /// Adds an entry to the log. `undone` is the change that it has reverted, if any.
+    pub fn record(&mut self, entry: Row, undone: Option<Uuid>) {
+        if self.log().is_empty() {
+            let heading =
+                Row { id: "log".to_owned(), text: "Commands that you ran here".to_owned(), ..Row::default() };
+            self.first.sections.push(Section { expanded: true, ..Section::new(Band::Log, heading) });
+        }
+        let Some(log) = self.first.sections.last_mut() else { return };
+        for row in log.rows.iter_mut().filter(|row| undone.is_some_and(|id| row.target == Target::Change(id)))
+        {
+            row.target = Target::Nothing;
+        }
+        self.notice = Some(entry.text.clone());
+        log.rows.push(Row { id: log.rows.len().to_string(), ..entry });
+    }
+
+    /// Makes all lists and details be read again.
+    pub fn expire(&mut self) {
+        let pages = std::iter::once(&mut self.first).chain(&mut self.opened);
+        pages.flat_map(|page| &mut page.sections).for_each(|section| section.is_current = false);
+    }
+
+    pub fn press(&mut self, key: KeyEvent) -> Action {
+        if key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL) {
+            return Action::Interrupt;
+        }
+        self.notice = None;
+        match (self.mode.clone(), key.code) {
+            (Mode::Filter, KeyCode::Esc) => {
+                self.page_mut().set_filter("");
+                self.mode = Mode::List;
+            }
+            (Mode::Help, _) | (Mode::Filter, KeyCode::Enter) => self.mode = Mode::List,
+            (Mode::Command | Mode::Reason(_) | Mode::Details(_), KeyCode::Esc) => self.mode = Mode::List,
+            (Mode::Command, KeyCode::Enter) => return self.start(self.input.value().to_owned().as_str()),
+            (Mode::Reason(words), KeyCode::Enter) => return self.give_reason(words),
+            (Mode::Filter, _) => {
+                self.input.handle_event(&Event::Key(key));
+                let filter = self.input.value().to_owned();
+                self.page_mut().set_filter(&filter);
+            }
+            (Mode::Command | Mode::Reason(_), _) => drop(self.input.handle_event(&Event::Key(key))),
+            (Mode::Details(_), KeyCode::Tab) => self.mode = Mode::List,
+            (Mode::Details(top), KeyCode::Up | KeyCode::Char('k')) => {
+                self.mode = Mode::Details(top.saturating_sub(1))
+            }
+            (Mode::Details(top), KeyCode::Down | KeyCode::Char('j')) => {
+                self.mode = Mode::Details(top.saturating_add(1))
+            }
+            // Ctrl-D and the like must not be taken for their letters.
+            _ if key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT) => {}
+            (Mode::List | Mode::Details(_), code) => return self.browse(code),
+        }
+        Action::Nothing
+    }
+
+    fn browse(&mut self, key: KeyCode) -> Action {
+        self.mode = Mode::List;
+        let page = self.page_mut();
+        match key {
+            KeyCode::Up | KeyCode::Char('k') => page.step(-1),
+            KeyCode::Down | KeyCode::Char('j') => page.step(1),
+            KeyCode::PageUp => page.step(-PAGE),
+            KeyCode::PageDown => page.step(PAGE),
+            KeyCode::Home | KeyCode::Char('g') => page.step(isize::MIN),
+            KeyCode::End | KeyCode::Char('G') => page.step(isize::MAX),
+            KeyCode::Enter | KeyCode::Right | KeyCode::Char('l') => {
+                match page.selection().and_then(|line| Page::of(line.row())) {
+                    Some(opened) => self.opened.push(opened),
+                    None if page.selection().is_some_and(|line| line.row.is_none()) => page.toggle_expanded(),
+                    None => self.mode = Mode::Details(0),
+                }
+            }
+            KeyCode::Esc if !page.marked().is_empty() => page.clear_marks(),
+            KeyCode::Esc if !page.filter().is_empty() => page.set_filter(""),
+            KeyCode::Esc | KeyCode::Left | KeyCode::Backspace | KeyCode::Char('h') => drop(self.opened.pop()),
+            KeyCode::Char(' ') if !page.toggle_mark() => {
+                self.notice = Some("Only messages, dead letters and error groups can be marked.".to_owned());
+            }
+            KeyCode::Tab => self.mode = Mode::Details(0),
+            KeyCode::Char('/') => (self.input, self.mode) = (page.filter().into(), Mode::Filter),
+            KeyCode::Char(':') => {
+                (self.input, self.mode) = (self.chosen().default_command().into(), Mode::Command)
+            }
+            KeyCode::Char('?') => self.mode = Mode::Help,
+            KeyCode::Char('q') => return Action::Quit,
+            KeyCode::Char(key) => return self.dispatch(key),
+            _ => {}
+        }
+        Action::Nothing
+    }
+
+    fn dispatch(&mut self, key: char) -> Action {
+        let Some(binding) = BINDINGS.iter().find(|binding| binding.key == key) else {
+            return Action::Nothing;
+        };
+        match (binding.offer)(&self.chosen()) {
+            Some(offer) => self.start(&Command::new(offer.command).arguments()),
+            None if self.page().selection().is_some_and(|line| line.row().gone) => {
+                self.refuse("This row is no longer there.")
+            }
+            None => self.refuse(&format!("`{key}` works on {}.", binding.works_on)),
+        }
+    }
+
+    /// Runs a command line, or first asks for its reason.
+    fn start(&mut self, line: &str) -> Action {
+        let Some(mut words) = shlex::split(line) else { return self.refuse("A quote is not closed.") };
+        if words.first().is_some_and(|word| NAMES.contains(&word.as_str())) {
+            words.remove(0);
+        }
+        self.mode = Mode::List;
+        let Some(command) = catalog::find(&words.join(" ")) else {
+            return self.refuse("Start the line with a command. `help all` lists them.");
+        };
+        if self.read_only && !is_read_only(line) {
+            return self.refuse("This screen is read-only.");
+        }
+        let has = |flag: &str| words.iter().any(|word| word.split('=').next() == Some(flag));
+        if (command.effect == Effect::Changes || has("--ack")) && !has("--reason") && !has("--dry-run") {
+            (self.input, self.mode) = (Input::default(), Mode::Reason(words));
+            return Action::Nothing;
+        }
+        Action::Run(words)
+    }
+
+    fn give_reason(&mut self, mut words: Vec<String>) -> Action {
+        let typed = self.input.value().trim();
+        if !typed.is_empty() {
+            typed.clone_into(&mut self.reason);
+        }
+        if self.reason.is_empty() {
+            return self.refuse("A change needs a reason. It is saved in the audit log.");
+        }
+        self.mode = Mode::List;
+        let end_of_flags = words.iter().position(|word| word == "--").unwrap_or(words.len());
+        words.insert(end_of_flags, format!("--reason={}", self.reason));
+        Action::Run(words)
+    }
+
+    fn refuse(&mut self, why: &str) -> Action {
+        self.notice = Some(why.to_owned());
+        Action::Nothing
+    }
+}
+
+/// Whether a command line is known to change nothing. Commands such as `runbook` and `check` may, depending on their
+/// arguments.
+pub fn is_read_only(line: &str) -> bool {
+    let words = shlex::split(line).unwrap_or_default();
+    let words: Vec<&str> = words.iter().map(String::as_str).skip_while(|word| NAMES.contains(word)).collect();
+    catalog::find(&words.join(" "))
+        .is_some_and(|command| command.effect == Effect::Reads || command.path == "help")
+}

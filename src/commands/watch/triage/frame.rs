@@ -1,0 +1,299 @@
+//! Draws the screen. It depends only on the [`Board`], and says everything in words, so it works without colour.
+
+use std::time::Duration;
+
+use ratatui::Frame;
+use ratatui::layout::{Constraint, Layout, Rect};
+use ratatui::style::{Color, Style, Stylize};
+use ratatui::text::{Line as Text, Span};
+use ratatui::widgets::{Block, Borders, Paragraph, Wrap};
+use unicode_width::UnicodeWidthStr;
+
+use super::board::{Board, Mode, is_read_only};
+use super::keys::BINDINGS;
+use super::page::{Line, Page};
+use super::row::{Band, Details};
+use crate::domain::printed::program;
+use crate::domain::shell::quote_argument;
+use crate::domain::tools::duration::coarse;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::{escape_terminal, truncate_width};
+use crate::view::{sparkline, wrap};
+
+/// From this height on, the screen has room for the table of work rows and for more rows in each section.
+const TALL: u16 = 36;
+/// From this width on, rows show their extra facts.
+const WIDE: u16 = 110;
+/// How many samples the charts show.
+const CHARTED: usize = 16;
+
+const NAVIGATION: [(&str, &str); 8] = [
+    ("j k g G", "move down, up, to the top, to the bottom (or use the arrow keys)"),
+    ("Enter", "open a row, or show all rows of a heading"),
+    ("Esc", "clear the marks or the filter, or go back"),
+    ("Space", "mark a row; on a heading, mark all its rows"),
+    ("Tab", "scroll the details"),
+    ("/", "filter the rows"),
+    (":", "edit the row's command, or type any other"),
+    ("q", "quit and print the log"),
+];
+
+/// How many rows a section shows on a terminal of this height.
+pub fn preview(height: u16) -> usize {
+    if height < TALL { 2 } else { 3 }
+}
+
+/// `age` is the time since the last sample.
+pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) {
+    let area = frame.area();
+    let table = if area.height >= TALL { board.vitals.table.as_slice() } else { &[] };
+    let footer = footer(board, usize::from(area.width));
+    let height = |lines: usize| Constraint::Length(u16::try_from(lines).unwrap_or(u16::MAX));
+    let [top, trouble, list, figures, details, bottom] = area.layout(&Layout::vertical([
+        height(1),
+        height(usize::from(board.trouble.is_some())),
+        Constraint::Fill(3),
+        height(table.len() + 1),
+        Constraint::Fill(2),
+        height(footer.len()),
+    ]));
+    frame.render_widget(header(board, age, top.width), top);
+    if let Some(error) = &board.trouble {
+        frame.render_widget(plain(&format!("Refresh failed: {error}")).red().bold(), trouble);
+    }
+    if board.mode == Mode::Help {
+        frame.render_widget(Paragraph::new(help()), list.union(details));
+    } else {
+        frame.render_widget(Paragraph::new(rows(board, list)), list);
+        let lines = table.iter().map(|line| plain(line)).chain([trend(board)]);
+        frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()).dim(), figures);
+        frame.render_widget(explanation(board, details.width), details);
+    }
+    frame.render_widget(Paragraph::new(footer), bottom);
+    if let Some(prompt) = prompt(board).filter(|_| !bottom.is_empty()) {
+        let (_, column) = typed(board, &prompt, usize::from(bottom.width));
+        frame.set_cursor_position((u16::try_from(column).unwrap_or_default(), bottom.bottom() - 1));
+    }
+}
+
+/// Text that may come from the database.
+fn plain(text: &str) -> Text<'static> {
+    Text::raw(escape_terminal(text).into_owned())
+}
+
+/// Fills a line with two texts, and truncates the left one if they don't fit.
+fn left_and_right(left: &str, right: &str, width: u16) -> String {
+    let (left, right) = (escape_terminal(left), escape_terminal(right));
+    let room = usize::from(width).saturating_sub(right.width() + usize::from(!right.is_empty()));
+    let left = truncate_width(&left, room);
+    format!("{left}{:1$}{right}", "", usize::from(width).saturating_sub(left.width() + right.width()))
+}
+
+fn header(board: &Board, age: Duration, width: u16) -> Text<'static> {
+    let title = format!("{}{}", board.title, if board.read_only { ", read-only" } else { "" });
+    let age = match age.as_secs() {
+        0 => "updated just now".to_owned(),
+        seconds => format!("updated {} ago", coarse(Duration::from_secs(seconds))),
+    };
+    let both = format!("{}, {age}", board.vitals.instances);
+    let right = if title.width() + both.width() < usize::from(width) { both } else { age };
+    let style = if board.is_production { Style::new().red() } else { Style::new() };
+    Text::styled(left_and_right(&title, &right, width), style.bold())
+}
+
+/// The part of the list around the selection.
+fn rows(board: &Board, area: Rect) -> Vec<Text<'static>> {
+    let page = board.page();
+    let lines = page.lines();
+    let (mut texts, mut selected, mut band) = (Vec::new(), 0, None);
+    let has_problems =
+        page.sections.iter().any(|section| matches!(section.band, Band::Attention | Band::Opened));
+    if !has_problems {
+        let text = if board.vitals.is_complete { "Nothing needs attention." } else { "No known problems." };
+        texts.push(plain(text).green());
+    }
+    if lines.is_empty() && !page.filter().is_empty() {
+        texts.push(plain("No rows match the filter."));
+    }
+    for (index, line) in lines.iter().enumerate() {
+        if band.replace(line.section.band) != Some(line.section.band) {
+            texts.extend(title(line.section.band));
+        }
+        let is_selected = index == page.position(&lines);
+        if is_selected {
+            selected = texts.len();
+        }
+        let folded = page.count(line.section) + 1
+            - lines.iter().filter(|other| std::ptr::eq(other.section, line.section)).count();
+        texts.push(row(*line, is_selected, folded, board.vitals.now, area.width));
+    }
+    let height = usize::from(area.height);
+    let top = selected.saturating_sub(height / 2).min(texts.len().saturating_sub(height));
+    let below = texts.len().saturating_sub(top + height);
+    let mut texts: Vec<Text<'_>> = texts.into_iter().skip(top).take(height).collect();
+    if let (Some(last), true) = (texts.last_mut(), below > 0 && height > 2) {
+        *last = plain(&format!("  ↓ {} more lines", below + 1)).dim();
+    }
+    texts
+}
+
+fn title(band: Band) -> Option<Text<'static>> {
+    Some(match band {
+        Band::Attention => plain("NEEDS ATTENTION").red().bold(),
+        Band::Unknown => plain("UNKNOWN").yellow(),
+        Band::InProgress => plain("OPERATIONS").yellow(),
+        Band::OnHold => plain("ON HOLD").yellow(),
+        Band::Automatic => plain("NO ACTION NEEDED").dim(),
+        Band::Log => plain("LOG").dim(),
+        Band::Opened => return None,
+    })
+}
+
+/// `folded` is the number of rows of the section that are not shown.
+fn row(line: Line<'_>, is_selected: bool, folded: usize, now: Instant, width: u16) -> Text<'static> {
+    let (row, section) = (line.row(), line.section);
+    let indent = match (line.row, row.marked) {
+        (None, _) => "",
+        (Some(_), true) => "* ",
+        (Some(_), false) => "  ",
+    };
+    let left = format!("{} {indent}{}", if is_selected { '>' } else { ' ' }, row.text);
+    let age = row.at.and_then(|at| now.since(at)).map(|age| format!("{:>7}", coarse(age)));
+    let right = match line.row {
+        _ if row.gone => "gone".to_owned(),
+        None if section.listing.is_some() && !section.is_current && section.rows.is_empty() => {
+            "loading…".to_owned()
+        }
+        None if folded > 0 => format!("Enter shows {folded} more"),
+        _ => {
+            let extra = Some(row.extra.clone()).filter(|_| width >= WIDE);
+            let parts =
+                [extra, Some(row.facts.clone()), age].into_iter().flatten().filter(|part| !part.is_empty());
+            parts.collect::<Vec<_>>().join("  ")
+        }
+    };
+    let style = match (line.row, section.band) {
+        _ if row.gone => Style::new().dim(),
+        (None, Band::Attention) => Style::new().fg(if section.critical { Color::Red } else { Color::Yellow }),
+        (None, Band::Opened) => Style::new().bold(),
+        (_, Band::Automatic) => Style::new().dim(),
+        _ => Style::new(),
+    };
+    Text::styled(left_and_right(&left, &right, width), if is_selected { style.reversed() } else { style })
+}
+
+fn trend(board: &Board) -> Text<'static> {
+    let trend = &board.vitals.trend;
+    // Each bar is the peak of a group of samples, so that the charts cover the whole history.
+    let peaks = |values: Vec<i64>| -> Vec<i64> {
+        let groups = values.rchunks(values.len().div_ceil(CHARTED).max(1)).rev();
+        groups.map(|group| group.iter().copied().max().unwrap_or_default()).collect()
+    };
+    let chart = |label: &str, values: Vec<i64>, unit: &str| {
+        let latest = *values.last()?;
+        Some(format!("{label} {latest}{unit} {}", sparkline(&peaks(values))))
+    };
+    let backlog = chart("Backlog", trend.iter().map(|(backlog, _)| *backlog).collect(), "");
+    let failures = chart("New dead letters", trend.iter().filter_map(|(_, rate)| *rate).collect(), "/min");
+    plain(&backlog.into_iter().chain(failures).collect::<Vec<_>>().join("   "))
+}
+
+fn explanation(board: &Board, width: u16) -> Paragraph<'static> {
+    let page = board.page();
+    let Some(row) = page.selection().map(Line::row) else { return Paragraph::default() };
+    let lines = match (&row.details, &board.report) {
+        _ if row.gone => vec!["This is no longer in the list. Move on to remove it.".to_owned()],
+        (Details::Text(lines), _) => lines.iter().cloned().chain(choices(board, page)).collect(),
+        (details, Some((read, lines))) if details == read => lines.clone(),
+        _ => vec!["Loading…".to_owned()],
+    };
+    let title =
+        row.details.command().map(|command| format!("─ {} {command} ", program())).unwrap_or_default();
+    let (top, style) = match board.mode {
+        Mode::Details(top) => (top.min(u16::try_from(lines.len()).unwrap_or(u16::MAX)), Style::new().bold()),
+        _ => (0, Style::new().dim()),
+    };
+    let title = truncate_width(&escape_terminal(&title), usize::from(width)).into_owned();
+    Paragraph::new(lines.iter().map(|line| plain(line)).collect::<Vec<_>>())
+        .block(Block::new().borders(Borders::TOP).border_style(style).title(Span::styled(title, style)))
+        .wrap(Wrap { trim: false })
+        .scroll((top, 0))
+}
+
+/// Says what the keys do on a heading, where they act on all of its rows.
+fn choices(board: &Board, page: &Page) -> Vec<String> {
+    let chosen = page.chosen();
+    let help = |key| {
+        BINDINGS.iter().find(|binding| binding.key == key).map(|binding| format!("{key}  {}", binding.help))
+    };
+    let lines = chosen.offers().filter_map(|(key, _)| help(key));
+    let scope = (chosen.targets.len() > 1 && chosen.offers().any(|(key, _)| !"au".contains(key)))
+        .then(|| "Select a row below, or act on all of them:".to_owned());
+    if chosen.is_heading && !board.read_only { scope.into_iter().chain(lines).collect() } else { Vec::new() }
+}
+
+fn help() -> Vec<Text<'static>> {
+    let commands = BINDINGS.iter().map(|binding| (binding.key.to_string(), binding.help));
+    let keys = NAVIGATION.iter().map(|(key, what)| ((*key).to_owned(), *what)).chain(commands);
+    let keys = keys.map(|(key, what)| Text::from(vec![format!("{key:>8}  ").bold(), what.into()]));
+    let safety = "A key runs the ordinary command, which shows a preview and asks before it acts.";
+    keys.chain([Text::default(), plain(safety)]).collect()
+}
+
+fn prompt(board: &Board) -> Option<String> {
+    match &board.mode {
+        Mode::Filter => Some("/".to_owned()),
+        Mode::Command => Some(format!(": {} ", program())),
+        Mode::Reason(_) if board.reason.is_empty() => Some("Reason: ".to_owned()),
+        Mode::Reason(_) => Some(format!("Reason [{}]: ", truncate_width(&board.reason, 30))),
+        Mode::List | Mode::Details(_) | Mode::Help => None,
+    }
+}
+
+/// The line with the prompt and the visible part of the input, and the column of the cursor.
+fn typed(board: &Board, prompt: &str, width: usize) -> (Text<'static>, usize) {
+    let hidden = board.input.visual_scroll(width.saturating_sub(prompt.width() + 1).max(1));
+    let visible: String = board.input.value().chars().skip(hidden).collect();
+    (
+        plain(&format!("{prompt}{visible}")),
+        prompt.width() + board.input.visual_cursor().saturating_sub(hidden),
+    )
+}
+
+fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
+    let notice = board.notice.iter().flat_map(|notice| wrap(notice, width)).take(2);
+    let mut lines: Vec<Text<'_>> = notice.map(|line| plain(&line).yellow().bold()).collect();
+    if let Mode::Reason(words) = &board.mode {
+        let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
+        lines.push(plain(&truncate_width(&format!("$ {} {}", program(), words.join(" ")), width)).bold());
+    }
+    if let Some(prompt) = prompt(board) {
+        lines.push(typed(board, &prompt, width).0);
+        return lines;
+    }
+    let (page, chosen) = (board.page(), board.chosen());
+    let offers = chosen.offers().filter(|(_, offer)| !board.read_only || is_read_only(&offer.command));
+    let mut keys: Vec<(String, String)> =
+        offers.map(|(key, offer)| (key.to_string(), offer.label.to_owned())).collect();
+    let back = match (page.marked().len(), page.filter()) {
+        (0, "") => (!board.opened.is_empty()).then(|| "back".to_owned()),
+        (0, filter) => Some(format!("clear /{filter}")),
+        (marked, _) => Some(format!("unmark {marked}")),
+    };
+    keys.extend(back.map(|what| ("Esc".to_owned(), what)));
+    let opens = page.selection().is_some_and(|line| line.row().opens.is_some()).then_some(("Enter", "open"));
+    let general =
+        opens.into_iter().chain([("Tab", "details"), ("Space", "mark"), ("/", "filter"), (":", "command")]);
+    keys.extend(general.map(|(key, what)| (key.to_owned(), what.to_owned())));
+    let always = [("?", "help"), ("q", "quit")].map(|(key, what)| (key.to_owned(), what.to_owned()));
+    let length = |keys: &[(String, String)]| {
+        keys.iter().map(|(key, what)| key.width() + what.width() + 3).sum::<usize>()
+    };
+    while length(&keys) + length(&always) > width + 2 && keys.pop().is_some() {}
+    let spans = keys
+        .into_iter()
+        .chain(always)
+        .flat_map(|(key, what)| [key.bold(), format!(" {}  ", escape_terminal(&what)).into()]);
+    lines.push(spans.collect());
+    lines
+}

@@ -1,0 +1,192 @@
+//! The keys that run commands. This one table drives the dispatch, the footer and the help.
+//!
+//! A key only builds an ordinary command line. It never adds `--yes` or a flag that overrides a refusal.
+
+use uuid::Uuid;
+
+use super::row::{Group, Target};
+use crate::domain::printed::quote;
+
+/// What the user has selected or marked.
+#[derive(Debug, Default)]
+pub struct Chosen<'p> {
+    pub targets: Vec<&'p Target>,
+    pub is_heading: bool,
+    pub check: Option<&'static str>,
+    /// The latest change from this screen that can be undone.
+    pub last_change: Option<Uuid>,
+}
+
+/// A command that a key would run.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Offer {
+    pub label: &'static str,
+    /// Without the program's name, the connection flags and the reason.
+    pub command: String,
+}
+
+pub struct Binding {
+    pub key: char,
+    pub help: &'static str,
+    /// Completes "`r` works on ..".
+    pub works_on: &'static str,
+    /// The remedy of `stream blocked` that the key applies.
+    pub remedy: Option<&'static str>,
+    pub offer: fn(&Chosen<'_>) -> Option<Offer>,
+}
+
+pub const BINDINGS: [Binding; 9] = [
+    Binding {
+        key: 'r',
+        help: "replay dead letters, retry messages now, or resume an operation",
+        works_on: "dead letters, messages and operations",
+        remedy: Some("retry"),
+        offer: |chosen| {
+            let resume = || match chosen.operation()? {
+                (id, "planned") => Some(offer("apply", format!("operation apply {id}"))),
+                (id, "running") => Some(offer("resume", format!("operation resume {id}"))),
+                _ => None,
+            };
+            chosen.dead_letters("replay", "replay").or_else(|| chosen.messages("retry")).or_else(resume)
+        },
+    },
+    Binding {
+        key: 'd',
+        help: "promote: move messages to the dead letters, so that others can run",
+        works_on: "queued messages",
+        remedy: Some("promote"),
+        offer: |chosen| chosen.messages("promote"),
+    },
+    Binding {
+        key: 'p',
+        help: "postpone: hold dead letters or park messages",
+        works_on: "dead letters and messages",
+        remedy: Some("park"),
+        offer: |chosen| chosen.dead_letters("hold", "dlq hold").or_else(|| chosen.messages("park")),
+    },
+    Binding {
+        key: 'x',
+        help: "give up on dead letters, or cancel an operation",
+        works_on: "dead letters and operations",
+        remedy: None,
+        offer: |chosen| {
+            let cancel =
+                || chosen.operation().map(|(id, _)| offer("cancel", format!("operation cancel {id}")));
+            chosen.dead_letters("give up", "dlq give-up").or_else(cancel)
+        },
+    },
+    Binding {
+        key: 'c',
+        help: "compensate a saga; on the heading, repair all stuck sagas",
+        works_on: "configured sagas",
+        remedy: None,
+        offer: |chosen| match chosen.targets.first()? {
+            Target::Saga { name, compensation_failed: false, .. } if chosen.is_heading => {
+                Some(offer("reconcile", format!("reconcile {} --apply", quote(name))))
+            }
+            Target::Saga { name, id, .. } if !chosen.is_heading => {
+                Some(offer("compensate", format!("saga compensate {} --saga {}", quote(id), quote(name))))
+            }
+            _ => None,
+        },
+    },
+    Binding {
+        key: 'A',
+        help: "approve another person's operation",
+        works_on: "operations that are waiting for approval",
+        remedy: None,
+        offer: |chosen| match chosen.operation()? {
+            (id, "awaiting-approval") => Some(offer("approve", format!("operation approve {id}"))),
+            _ => None,
+        },
+    },
+    Binding {
+        key: 'a',
+        help: "acknowledge a problem for 4 hours, unless it gets worse",
+        works_on: "the problems that need attention",
+        remedy: None,
+        offer: |chosen| Some(offer("acknowledge", format!("check --ack {} --until +4h", chosen.check?))),
+    },
+    Binding {
+        key: 'm',
+        help: "print a report on a message, for a ticket",
+        works_on: "a single message or dead letter",
+        remedy: None,
+        offer: |chosen| match chosen.targets[..] {
+            [Target::Message { id, .. } | Target::DeadLetter(id)] if !chosen.is_heading => {
+                Some(offer("report", format!("message report {id}")))
+            }
+            _ => None,
+        },
+    },
+    Binding {
+        key: 'u',
+        help: "undo the selected change in the log, or the last one",
+        works_on: "changes that you made on this screen",
+        remedy: None,
+        offer: |chosen| match (&chosen.targets[..], chosen.last_change) {
+            (&[&Target::Change(id)], _) | (_, Some(id)) => Some(offer("undo", format!("undo {id}"))),
+            _ => None,
+        },
+    },
+];
+
+fn offer(label: &'static str, command: String) -> Offer {
+    Offer { label, command }
+}
+
+impl Chosen<'_> {
+    /// The keys that are available, with their commands.
+    pub fn offers(&self) -> impl Iterator<Item = (char, Offer)> {
+        BINDINGS.iter().filter_map(|binding| Some((binding.key, (binding.offer)(self)?)))
+    }
+
+    /// The command that `:` starts with.
+    pub fn default_command(&self) -> String {
+        match self.targets[..] {
+            [Target::Finding(id)] if !self.is_heading => format!("finding resolve {id} --evidence "),
+            _ => self.offers().next().map(|(_, offer)| offer.command + " ").unwrap_or_default(),
+        }
+    }
+
+    /// What `part` takes from each target, or `None` if one of them is of another kind.
+    fn each<'t, T>(&'t self, part: impl Fn(&'t Target) -> Option<T>) -> Option<Vec<T>> {
+        self.targets
+            .iter()
+            .map(|target| part(target))
+            .collect::<Option<Vec<T>>>()
+            .filter(|all| !all.is_empty())
+    }
+
+    fn messages(&self, verb: &'static str) -> Option<Offer> {
+        let messages = self.each(|target| match target {
+            Target::Message { id, table } => Some((id.as_str(), table.as_str())),
+            _ => None,
+        })?;
+        let (ids, mut tables): (Vec<&str>, Vec<&str>) = messages.into_iter().unzip();
+        tables.dedup();
+        // An id can be in two tables. Without `--table`, the command refuses such an id.
+        let table = if let [table] = tables[..] { format!(" --table {table}") } else { String::new() };
+        Some(offer(verb, format!("{verb} {}{table}", ids.join(" "))))
+    }
+
+    fn dead_letters(&self, label: &'static str, verb: &str) -> Option<Offer> {
+        let ids =
+            self.each(|target| if let Target::DeadLetter(id) = target { Some(id.as_str()) } else { None });
+        let groups = self.each(|target| if let Target::Group(group) = target { Some(group) } else { None });
+        let selection = ids.map(|ids| ids.join(" ")).or_else(|| filter(&groups?))?;
+        Some(offer(label, format!("{verb} {selection}")))
+    }
+
+    fn operation(&self) -> Option<(Uuid, &str)> {
+        if let [Target::Operation { id, state }] = self.targets[..] { Some((*id, state)) } else { None }
+    }
+}
+
+/// The filter for exactly the dead letters that were counted in these groups.
+fn filter(groups: &[&Group]) -> Option<String> {
+    let Group { status, counted_at, .. } = groups.first()?;
+    let conditions: Vec<&str> = groups.iter().map(|group| group.condition.as_str()).collect();
+    let count: u64 = groups.iter().map(|group| group.count).sum();
+    Some(format!("--status {status} {} --older-than {counted_at} --expect {count}", conditions.join(" ")))
+}

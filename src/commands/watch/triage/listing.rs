@@ -1,0 +1,246 @@
+//! Turns the JSON reports of the list commands into rows.
+
+use serde_json::Value;
+
+use super::row::{Details, Group, Row, Target};
+use crate::domain::printed::quote;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::text::first_line;
+use crate::domain::tools::time_input::parse_time;
+use crate::view::{short_error, short_type};
+
+/// The most rows of one list. For more, the command line is the better tool.
+const LIMIT: u32 = 200;
+
+const NEEDS_DECISION: &str = "needs-decision";
+const TRANSIENT: (&str, &str) = ("undecided", "--verdict retry");
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Listing {
+    Streams {
+        stuck: bool,
+    },
+    /// The messages in the stream of this message.
+    Stream(String),
+    /// The errors of the dead letters with this status.
+    Groups(&'static str),
+    /// The dead letters that pass this filter.
+    DeadLetters(String),
+    FailingMessages,
+    FailedCompensations,
+    StuckSagas,
+    Findings,
+}
+
+impl Listing {
+    /// The list behind the count of a check.
+    pub fn of_check(check: &str) -> Option<Self> {
+        Some(match check {
+            "blocked-streams" => Self::Streams { stuck: true },
+            "dead-letters" => Self::Groups(NEEDS_DECISION),
+            "poison" => Self::FailingMessages,
+            "compensation-failed" => Self::FailedCompensations,
+            "stuck-sagas" => Self::StuckSagas,
+            "invariants" => Self::Findings,
+            _ => return None,
+        })
+    }
+
+    pub fn command(&self) -> String {
+        let list = match self {
+            Self::Streams { stuck: true } => "stream blocked --stalled".to_owned(),
+            Self::Streams { stuck: false } => "stream blocked".to_owned(),
+            Self::Stream(message) => format!("stream show {message}"),
+            Self::Groups(status) => format!("dlq groups --status {status}"),
+            Self::DeadLetters(filter) => format!("dlq list {filter}"),
+            Self::FailingMessages => "poison list".to_owned(),
+            Self::FailedCompensations => "saga list --standing compensation-failed".to_owned(),
+            Self::StuckSagas => "saga stuck".to_owned(),
+            Self::Findings => "finding list --state open".to_owned(),
+        };
+        format!("{list} --limit {LIMIT}")
+    }
+
+    /// The columns to read, for reports in which others cost extra queries.
+    pub fn columns(&self) -> Option<&'static str> {
+        match self {
+            Self::Streams { .. } => {
+                Some("message_id,table,message_type,perspective_name,cause,followers,since,error")
+            }
+            Self::DeadLetters(_) => {
+                Some("dead_letter_id,table,message_type,perspective_name,error,dead_lettered_at,next")
+            }
+            Self::FailingMessages => {
+                Some("message_id,table,message_type,perspective_name,error,attempts,failures,created_at")
+            }
+            _ => None,
+        }
+    }
+
+    /// The command that counts the dead letters to replay after an outage, if this list offers that.
+    pub fn transient_command(&self) -> Option<String> {
+        let (status, condition) = TRANSIENT;
+        (*self == Self::Groups(NEEDS_DECISION)).then(|| format!("dlq groups --status {status} {condition}"))
+    }
+
+    /// `read_at` is the server's time of the report.
+    pub fn rows(&self, report: &Value, read_at: Instant) -> Vec<Row> {
+        let data = report["data"].as_array().map_or(&[][..], Vec::as_slice);
+        let mut rows: Vec<Row> = data.iter().map(|row| self.row(Fields(row), read_at)).collect();
+        if report["page"]["next"].is_string()
+            || report["summary"]["groups"].as_u64() > Some(data.len() as u64)
+        {
+            rows.push(note(format!("Only the first {LIMIT} are listed.")));
+        }
+        rows
+    }
+
+    fn row(&self, row: Fields<'_>, read_at: Instant) -> Row {
+        match self {
+            Self::Streams { .. } => Row {
+                text: format!("{}: {}", row.name(), row.text("cause").replace('-', " ")),
+                facts: row.0["followers"]
+                    .as_i64()
+                    .map(|count| format!("{count} waiting"))
+                    .unwrap_or_default(),
+                at: row.time("since"),
+                opens: Some(Self::Stream(row.text("message_id").to_owned())),
+                ..message(row)
+            },
+            Self::Stream(_) => {
+                let listed =
+                    if row.0["dead_letter_id"].is_string() { dead_letter(row) } else { message(row) };
+                let target = if row.text("state") == "done" { Target::Nothing } else { listed.target };
+                Row { facts: row.text("state").replace('-', " "), at: row.time("at"), target, ..listed }
+            }
+            Self::Groups(status) => {
+                let signature = row.0["signature"].as_str().unwrap_or("none");
+                let count = row.0["count"].as_u64().unwrap_or_default();
+                let condition = format!("--signature {signature}");
+                Row {
+                    text: format!("{count:>2}  {}", row.error().unwrap_or("no error text")),
+                    facts: if row.0["new"] == true { "new" } else { "" }.to_owned(),
+                    extra: format!("{}  {signature}", row.text("verdict")),
+                    at: row.time("last_seen"),
+                    details: Details::Report(format!("dlq show {}", row.text("sample_id"))),
+                    ..group(Group { status, condition, count, counted_at: read_at })
+                }
+            }
+            Self::DeadLetters(_) => Row {
+                at: row.time("dead_lettered_at"),
+                extra: row.text("next").to_owned(),
+                ..dead_letter(row)
+            },
+            Self::FailingMessages => Row {
+                facts: format!(
+                    "{} attempts",
+                    row.0["failures"].as_i64().or(row.0["attempts"].as_i64()).unwrap_or_default()
+                ),
+                at: row.time("created_at"),
+                ..message(row)
+            },
+            Self::FailedCompensations | Self::StuckSagas => saga(row, *self == Self::FailedCompensations),
+            Self::Findings => Row {
+                id: row.text("finding_id").to_owned(),
+                text: format!("{}: {}", row.text("invariant"), row.text("key")),
+                facts: row.text("severity").to_owned(),
+                at: row.time("first_seen_at"),
+                target: Target::Finding(row.text("finding_id").to_owned()),
+                details: Details::Report(format!("finding show {}", row.text("finding_id"))),
+                ..Row::default()
+            },
+        }
+    }
+}
+
+/// The row for the report of [`Listing::transient_command`], unless that found nothing.
+pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
+    let count = report["summary"]["total"].as_u64().filter(|count| *count > 0)?;
+    let (status, condition) = TRANSIENT;
+    let errors = report["data"].as_array().into_iter().flatten();
+    let errors =
+        errors.map(|row| format!("{:>4}  {}", row["count"], Fields(row).error().unwrap_or_default()));
+    let about = "These errors are transient, so a replay should succeed once the outage is over. The count \
+                 includes dead letters that the service would retry later.";
+    Some(Row {
+        text: format!("After an outage: replay {count} with a transient error"),
+        details: Details::Text([about.to_owned()].into_iter().chain(errors).collect()),
+        ..group(Group { status, condition: condition.to_owned(), count, counted_at: read_at })
+    })
+}
+
+/// A row that only informs.
+pub fn note(text: String) -> Row {
+    Row { id: "note".to_owned(), details: Details::Text(vec![text.clone()]), text, ..Row::default() }
+}
+
+fn group(group: Group) -> Row {
+    Row {
+        id: group.condition.clone(),
+        opens: Some(Listing::DeadLetters(format!("--status {} {}", group.status, group.condition))),
+        target: Target::Group(group),
+        ..Row::default()
+    }
+}
+
+fn message(row: Fields<'_>) -> Row {
+    let (id, table) = (row.text("message_id").to_owned(), row.text("table").to_owned());
+    Row {
+        id: format!("{table} {id}"),
+        text: row.summary(),
+        extra: format!("{table}  {id}"),
+        details: Details::Diagnosis(format!("stream blocked {id} --table {table}")),
+        target: Target::Message { id, table },
+        ..Row::default()
+    }
+}
+
+fn dead_letter(row: Fields<'_>) -> Row {
+    let id = row.text("dead_letter_id").to_owned();
+    Row {
+        id: id.clone(),
+        text: row.summary(),
+        details: Details::Report(format!("dlq show {id}")),
+        target: Target::DeadLetter(id),
+        ..Row::default()
+    }
+}
+
+fn saga(row: Fields<'_>, compensation_failed: bool) -> Row {
+    let (name, id) = (row.text("saga").to_owned(), row.text("saga_id").to_owned());
+    Row {
+        id: format!("{name} {id}"),
+        text: format!("{name} {}  {id}", row.text("state")),
+        facts: format!("{} {}", row.text("amount"), row.text("currency")).trim().to_owned(),
+        at: row.time("updated_at"),
+        details: Details::Report(format!("saga show {} --saga {}", quote(&id), quote(&name))),
+        target: Target::Saga { name, id, compensation_failed },
+        ..Row::default()
+    }
+}
+
+/// One row of a report.
+#[derive(Clone, Copy)]
+struct Fields<'r>(&'r Value);
+
+impl<'r> Fields<'r> {
+    fn text(self, key: &str) -> &'r str {
+        self.0[key].as_str().unwrap_or_default()
+    }
+
+    fn time(self, key: &str) -> Option<Instant> {
+        parse_time(self.0[key].as_str()?, Instant::Infinity).ok()
+    }
+
+    fn name(self) -> &'r str {
+        short_type(self.0["perspective_name"].as_str().unwrap_or(self.text("message_type")))
+    }
+
+    fn error(self) -> Option<&'r str> {
+        Some(short_error(first_line(self.text("error")))).filter(|error| !error.is_empty())
+    }
+
+    fn summary(self) -> String {
+        self.error().map_or_else(|| self.name().to_owned(), |error| format!("{}: {error}", self.name()))
+    }
+}

@@ -1,0 +1,231 @@
+//! Reads for the screen in the background, one request at a time. Lists and details are ordinary read-only commands.
+
+use std::time::{Duration, Instant as Clock};
+
+use clap::Parser;
+use futures_util::future::LocalBoxFuture;
+use serde_json::Value;
+
+use super::keys::BINDINGS;
+use super::listing::{Listing, note, transient_row};
+use super::row::{Details, Row};
+use crate::checks::CheckOptions;
+use crate::commands::watch::sample::Sample;
+use crate::commands::{dlq, finding, operation, poison, saga, stream};
+use crate::context::Context;
+use crate::domain::catalog::{self, Effect};
+use crate::domain::order::TimeOrder;
+use crate::domain::printed::{Command, program};
+use crate::domain::redact::command_line::redact_argv;
+use crate::domain::tools::bound::Bound;
+use crate::domain::tools::instant::Instant;
+use crate::error::{Error, Result};
+use crate::store::record::audit::{self, Operation, OperationFilter};
+use crate::store::{ReadTx, Store};
+use crate::ui::{Console, Remark, Transcript};
+use crate::view::{Format, Layout};
+
+/// How many of the latest operations are searched for those of a command.
+const RECENT_OPERATIONS: i64 = 200;
+
+pub enum Request {
+    Sample,
+    List(Listing),
+    /// The details of a row, wrapped to this width.
+    Details(Details, usize),
+    /// The operations that this command line has recorded since this time.
+    Operations(Vec<String>, Instant),
+}
+
+pub enum Answer {
+    Sample(Box<Result<Sample>>),
+    List(Listing, Vec<Row>),
+    Details(Details, Vec<String>),
+    Operations(Result<Vec<Operation>>),
+}
+
+/// The commands that supply rows and details.
+#[derive(Parser)]
+#[command(no_binary_name = true, defer = true)]
+#[allow(clippy::large_enum_variant, reason = "there is one at a time")]
+enum Source {
+    #[command(subcommand)]
+    Dlq(dlq::Command),
+    #[command(subcommand)]
+    Finding(finding::Command),
+    #[command(subcommand)]
+    Operation(operation::Command),
+    #[command(subcommand)]
+    Poison(poison::Command),
+    #[command(subcommand)]
+    Saga(saga::Command),
+    #[command(subcommand)]
+    Stream(stream::Command),
+}
+
+/// Owns the connection, and lends it to the request that is under way.
+pub struct Background<'c> {
+    idle: Option<Reader<'c>>,
+    busy: Option<LocalBoxFuture<'c, (Reader<'c>, Answer, Duration)>>,
+}
+
+impl<'c> Background<'c> {
+    /// `context` must have a console of its own, which is replaced for each command.
+    pub fn new(context: Context<'c>, options: CheckOptions) -> Self {
+        let layout = Layout { colour: false, columns: None, wide: false, ..context.console.layout().clone() };
+        Self { idle: Some(Reader { context, options, layout }), busy: None }
+    }
+
+    /// Gives the connection back, unless a request is under way.
+    pub fn into_store(self) -> Option<Store> {
+        self.idle.map(|reader| reader.context.store)
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.idle.is_some()
+    }
+
+    /// Does nothing unless it is idle.
+    pub fn start(&mut self, request: Request) {
+        let Some(mut reader) = self.idle.take() else { return };
+        self.busy = Some(Box::pin(async move {
+            let begun = Clock::now();
+            let answer = reader.answer(request).await;
+            (reader, answer, begun.elapsed())
+        }));
+    }
+
+    /// Waits for the answer and says how long it took. Dropping this future doesn't lose the request.
+    pub async fn answer(&mut self) -> (Answer, Duration) {
+        let Some(busy) = &mut self.busy else { return std::future::pending().await };
+        let (reader, answer, took) = busy.await;
+        (self.idle, self.busy) = (Some(reader), None);
+        (answer, took)
+    }
+}
+
+struct Reader<'c> {
+    context: Context<'c>,
+    options: CheckOptions,
+    layout: Layout,
+}
+
+impl Reader<'_> {
+    async fn answer(&mut self, request: Request) -> Answer {
+        match request {
+            Request::Sample => {
+                Answer::Sample(Box::new(Sample::fetch(&mut self.context.store, &self.options).await))
+            }
+            Request::List(listing) => {
+                let rows = self.list(&listing).await;
+                Answer::List(listing, rows.unwrap_or_else(|error| vec![note(failure(&error))]))
+            }
+            Request::Details(details, width) => {
+                let lines = self.details(&details, width).await;
+                Answer::Details(details, lines.unwrap_or_else(|error| vec![failure(&error)]))
+            }
+            Request::Operations(argv, since) => Answer::Operations(self.operations(&argv, since).await),
+        }
+    }
+
+    async fn list(&mut self, listing: &Listing) -> Result<Vec<Row>> {
+        let mut rows = Vec::new();
+        if let Some(command) = listing.transient_command() {
+            let report = self.json(&command, Some("count,error")).await?;
+            rows.extend(transient_row(&report, self.context.now()));
+        }
+        let report = self.json(&listing.command(), listing.columns()).await?;
+        rows.extend(listing.rows(&report, self.context.now()));
+        Ok(rows)
+    }
+
+    async fn details(&mut self, details: &Details, width: usize) -> Result<Vec<String>> {
+        match details {
+            Details::Text(lines) => Ok(lines.clone()),
+            Details::Diagnosis(command) => Ok(diagnosis(&self.json(command, None).await?)),
+            Details::Report(command) => {
+                let layout = Layout { format: Format::Table, width: Some(width), ..self.layout.clone() };
+                let (text, Transcript { remarks, .. }) = self.run(command, layout).await?;
+                let remarks = remarks.into_iter().filter(|(remark, _)| *remark != Remark::Suggestion);
+                let lines = text.lines().filter(|line| !line.is_empty()).map(str::to_owned);
+                Ok(lines.chain(remarks.map(|(_, text)| text)).collect())
+            }
+        }
+    }
+
+    async fn json(&mut self, command: &str, columns: Option<&str>) -> Result<Value> {
+        let columns = columns.map(|keys| keys.split(',').map(str::to_owned).collect());
+        let (text, _) =
+            self.run(command, Layout { format: Format::Json, columns, ..self.layout.clone() }).await?;
+        serde_json::from_str(&text).map_err(|error| Error::bug("a report is not valid JSON").because(error))
+    }
+
+    /// Returns the command's report and its other output.
+    async fn run(&mut self, command: &str, layout: Layout) -> Result<(String, Transcript)> {
+        let words = shlex::split(&Command::new(command).arguments())
+            .filter(|_| catalog::effect(command) == Effect::Reads);
+        let source = words.and_then(|words| Source::try_parse_from(words).ok());
+        let source = source.ok_or_else(|| Error::bug(format!("the screen can't show `{command}`")))?;
+        let context = &mut self.context;
+        *context.console = Console::recording(layout, Vec::new());
+        match source {
+            Source::Dlq(command) => drop(Box::pin(command.run(context)).await?),
+            Source::Finding(command) => drop(Box::pin(command.run(context)).await?),
+            Source::Operation(command) => drop(Box::pin(command.run(context)).await?),
+            Source::Poison(command) => drop(Box::pin(command.run(context)).await?),
+            Source::Saga(command) => drop(Box::pin(command.run(context)).await?),
+            Source::Stream(command) => drop(Box::pin(command.run(context)).await?),
+        }
+        context.adopt_server_clock();
+        let layout = context.console.layout().clone();
+        let console = std::mem::replace(context.console, Console::recording(layout.clone(), Vec::new()));
+        let mut transcript = console.into_transcript();
+        let text = transcript.report.take().map(|report| report.render(&layout)).transpose()?;
+        Ok((text.unwrap_or_default(), transcript))
+    }
+
+    async fn operations(&mut self, argv: &[String], since: Instant) -> Result<Vec<Operation>> {
+        let (actor, argv) =
+            (self.context.actor()?.name, redact_argv(argv, &self.context.settings.redactor()));
+        let filter = OperationFilter { since: Some(Bound::at(since)), ..OperationFilter::default() };
+        let list = async |tx: &mut ReadTx<'_>| {
+            audit::list(tx, &filter, TimeOrder::Newest, None, RECENT_OPERATIONS).await
+        };
+        let mut operations = self.context.store.read_bare(list).await?;
+        operations.retain(|operation| operation.actor == actor && operation.argv.get(1..) == Some(&argv));
+        Ok(operations)
+    }
+}
+
+fn failure(error: &Error) -> String {
+    format!("Could not read this: {}", error.with_causes())
+}
+
+/// The report of `stream blocked ID`, with a key for each remedy.
+fn diagnosis(report: &Value) -> Vec<String> {
+    let mut lines = Vec::new();
+    for lane in report["data"].as_array().into_iter().flatten() {
+        let text = |key: &str| lane[key].as_str().map(str::to_owned);
+        lines.extend(text("asked").into_iter().chain(text("verdict")));
+        // The remedies are for the head of the stream, but the keys act on the selected message.
+        let remedies = lane["remedies"].as_array().filter(|_| lane["asked"].is_null());
+        lines.extend(remedies.into_iter().flatten().filter_map(remedy).take(2));
+        lines.extend(text("why").map(|why| format!("Why: {why}")));
+        lines.extend(text("error").map(|error| format!("Error: {error}")));
+    }
+    if lines.is_empty() { vec!["Nothing is waiting in this stream.".to_owned()] } else { lines }
+}
+
+fn remedy(remedy: &Value) -> Option<String> {
+    let (name, effect, command) =
+        (remedy["remedy"].as_str()?, remedy["effect"].as_str()?, remedy["command"].as_str()?);
+    let usual = Command::new(format!("{name} --table")).line();
+    let flags: Vec<&str> =
+        command.split(' ').filter(|word| word.starts_with("--") && !usual.contains(word)).collect();
+    let key = BINDINGS.iter().find(|binding| binding.remedy == Some(name)).filter(|_| flags.is_empty());
+    Some(match key {
+        Some(binding) => format!("{}  {name}: {effect}", binding.key),
+        None if flags.is_empty() => format!(":  {effect}; run `{} {name}`", program()),
+        None => format!(":  {name} {}: {effect}", flags.join(" ")),
+    })
+}

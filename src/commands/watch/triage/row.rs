@@ -1,0 +1,146 @@
+//! The rows of the screen, and the sections that group them.
+
+use uuid::Uuid;
+
+use super::listing::Listing;
+use crate::domain::tools::instant::Instant;
+
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Row {
+    /// Unique within a page, and the same after a refresh.
+    pub id: String,
+    pub text: String,
+    /// A few words for the right edge.
+    pub facts: String,
+    /// More facts, for wide terminals.
+    pub extra: String,
+    /// Shown as an age.
+    pub at: Option<Instant>,
+    pub target: Target,
+    pub details: Details,
+    /// What Enter opens.
+    pub opens: Option<Listing>,
+    /// The row is no longer in its report. It stays until the selection moves.
+    pub gone: bool,
+    pub marked: bool,
+}
+
+/// What a key acts on.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub enum Target {
+    #[default]
+    Nothing,
+    Message {
+        id: String,
+        table: String,
+    },
+    DeadLetter(String),
+    /// Dead letters that a filter selects.
+    Group(Group),
+    Saga {
+        name: String,
+        id: String,
+        compensation_failed: bool,
+    },
+    Finding(String),
+    Operation {
+        id: Uuid,
+        state: String,
+    },
+    /// A change that was made from this screen and can be undone.
+    Change(Uuid),
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub struct Group {
+    pub status: &'static str,
+    /// Such as `--signature none`.
+    pub condition: String,
+    pub count: u64,
+    /// When the group was counted. Later dead letters were not shown, so they don't belong to it.
+    pub counted_at: Instant,
+}
+
+impl Target {
+    /// Whether one command can act on both.
+    pub fn combines_with(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Message { .. }, Self::Message { .. }) | (Self::DeadLetter(_), Self::DeadLetter(_)) => true,
+            (Self::Group(one), Self::Group(other)) => one.status == other.status,
+            _ => false,
+        }
+    }
+}
+
+/// Where the explanation of a row comes from.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Details {
+    Text(Vec<String>),
+    /// The output of a read-only command.
+    Report(String),
+    /// The `stream blocked` command for a message. Its remedies are shown with their keys.
+    Diagnosis(String),
+}
+
+impl Default for Details {
+    fn default() -> Self {
+        Self::Text(Vec::new())
+    }
+}
+
+impl Details {
+    pub fn command(&self) -> Option<&str> {
+        match self {
+            Self::Text(_) => None,
+            Self::Report(command) | Self::Diagnosis(command) => Some(command),
+        }
+    }
+}
+
+/// The parts of the list, from top to bottom.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Band {
+    Attention,
+    Unknown,
+    InProgress,
+    OnHold,
+    Automatic,
+    Log,
+    /// The only section of a page that was opened with Enter.
+    Opened,
+}
+
+/// A heading, and the rows that it counts.
+#[derive(Clone, Debug)]
+pub struct Section {
+    pub band: Band,
+    pub heading: Row,
+    pub critical: bool,
+    /// The check that `a` acknowledges.
+    pub check: Option<&'static str>,
+    /// The report that supplies the rows. Without one, they come with the heading.
+    pub listing: Option<Listing>,
+    pub rows: Vec<Row>,
+    /// Whether the rows have been read since the heading last changed.
+    pub is_current: bool,
+    pub expanded: bool,
+}
+
+impl Section {
+    pub fn new(band: Band, heading: Row) -> Self {
+        let (check, listing, rows) = Default::default();
+        Self { band, heading, critical: false, check, listing, rows, is_current: false, expanded: false }
+    }
+
+    /// Takes the new rows, but keeps the order and the marks of those that are already shown.
+    pub fn update_rows(&mut self, rows: Vec<Row>) {
+        self.rows.iter_mut().for_each(|row| row.gone = true);
+        for row in rows {
+            match self.rows.iter_mut().find(|known| known.id == row.id) {
+                Some(known) => *known = Row { marked: known.marked, ..row },
+                None => self.rows.push(row),
+            }
+        }
+        self.rows.iter_mut().for_each(|row| row.marked &= !row.gone);
+    }
+}

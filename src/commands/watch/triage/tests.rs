@@ -1,0 +1,268 @@
+//! Tests of the keys and the frames, on a board that needs no database.
+
+use std::time::Duration;
+
+use clap::Parser;
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use ratatui::Terminal;
+use ratatui::backend::TestBackend;
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::board::{Action, Board, Vitals};
+use super::frame;
+use super::listing::{Listing, transient_row};
+use super::row::{Band, Details, Row, Section, Target};
+use crate::cli::Cli;
+use crate::domain::tools::instant::Instant;
+
+const COUNTED: &str = "--older-than 2000-01-01T00:00:00.000000Z";
+
+fn now() -> Instant {
+    Instant::from_pg_micros(0)
+}
+
+fn id(number: u128) -> Uuid {
+    Uuid::from_u128(number)
+}
+
+fn rows(listing: &Listing, data: Value) -> Vec<Row> {
+    listing.rows(&json!({"data": data}), now())
+}
+
+fn heading(check: &'static str, text: &str) -> Section {
+    let heading = Row { id: check.to_owned(), text: text.to_owned(), ..Row::default() };
+    Section {
+        check: Some(check),
+        listing: Listing::of_check(check),
+        ..Section::new(Band::Attention, heading)
+    }
+}
+
+fn headings() -> Vec<Section> {
+    let operation = Row {
+        id: "plan".to_owned(),
+        text: "replay by maria: awaiting approval".to_owned(),
+        target: Target::Operation { id: id(9), state: "awaiting-approval".to_owned() },
+        ..Row::default()
+    };
+    vec![
+        heading("blocked-streams", "2 streams are stuck"),
+        heading("dead-letters", "9 dead letters need a decision"),
+        heading("stuck-sagas", "1 saga is stuck"),
+        Section::new(Band::InProgress, operation),
+    ]
+}
+
+fn streams(numbers: &[u128]) -> Vec<Row> {
+    let stream = |number: &u128| {
+        json!({"message_id": id(*number), "table": "outbox", "message_type": format!("Shop.Order{number}, Shop"),
+               "cause": "parked", "followers": 5, "since": "1999-12-31T23:04:00Z"})
+    };
+    rows(&Listing::Streams { stuck: true }, numbers.iter().map(stream).collect())
+}
+
+/// Its lines are: streams, 1, 2; dead letters, transient, two groups; sagas, one saga; an operation.
+fn board() -> Board {
+    let vitals = Vitals {
+        now: now(),
+        instances: "2 live instances".to_owned(),
+        table: vec!["        waiting".to_owned(), "outbox     2098".to_owned()],
+        is_complete: true,
+        trend: [(4000, None), (3000, Some(12)), (1000, Some(0))].into(),
+    };
+    let mut board = Board::new("orders on shop".to_owned(), vitals);
+    board.first.preview = 3;
+    board.first.update(headings());
+    let groups = json!([
+        {"signature": "00000000000000aa", "count": 5, "error": "System.TimeoutException: \u{1b}[2J", "new": true},
+        {"signature": null, "count": 4, "verdict": "quarantine", "last_seen": "1999-12-31T23:47:00Z"},
+    ]);
+    let transient = transient_row(&json!({"summary": {"total": 6}}), now()).into_iter();
+    let sagas = json!([{"saga": "check out", "saga_id": "-7", "state": "PAYING", "amount": "9.50", "currency": "EUR"}]);
+    let lists = [
+        streams(&[1, 2]),
+        transient.chain(rows(&Listing::Groups("needs-decision"), groups)).collect(),
+        rows(&Listing::StuckSagas, sagas),
+    ];
+    for (section, rows) in board.first.sections.iter_mut().zip(lists) {
+        section.update_rows(rows);
+        section.is_current = true;
+    }
+    board.reason = "why".to_owned();
+    board
+}
+
+/// Presses the keys, and returns the command line that the last one runs.
+fn press(board: &mut Board, keys: &str) -> Option<String> {
+    let code = |key| match key {
+        '\r' => KeyCode::Enter,
+        '\u{1b}' => KeyCode::Esc,
+        key => KeyCode::Char(key),
+    };
+    let key = |key| match key {
+        '\u{15}' => KeyEvent::new(KeyCode::Char('u'), KeyModifiers::CONTROL),
+        key => code(key).into(),
+    };
+    match keys.chars().map(|letter| board.press(key(letter))).fold(Action::Nothing, |_, action| action) {
+        Action::Run(words) => Some(words.join(" ")),
+        _ => None,
+    }
+}
+
+#[test]
+fn each_key_builds_the_command_for_its_rows() {
+    let (one, two, plan) = (id(1), id(2), id(9));
+    let open = "--status needs-decision";
+    for (keys, command) in [
+        ("jd", format!("promote {one} --table outbox")),
+        ("jjr", format!("retry {two} --table outbox")),
+        ("p", format!("park {one} {two} --table outbox")),
+        ("j j gjd", format!("promote {one} {two} --table outbox")),
+        ("a", "check --ack blocked-streams --until +4h".to_owned()),
+        ("jjjjr", format!("replay --status undecided --verdict retry {COUNTED} --expect 6")),
+        ("jjjjjjx", format!("dlq give-up {open} --signature none {COUNTED} --expect 4")),
+        (
+            "jjjp",
+            format!("dlq hold {open} --signature 00000000000000aa --signature none {COUNTED} --expect 9"),
+        ),
+        // A mark on another kind of row replaces the earlier ones.
+        ("j jjjjj p", format!("dlq hold {open} --signature none {COUNTED} --expect 4")),
+        // A filter drops the marks that it hides, and narrows what a heading stands for.
+        (" /order2\r\u{1b}\u{1b}gjjd", format!("promote {two} --table outbox")),
+        (" /order2\rd", format!("promote {two} --table outbox")),
+        ("/order2\rd", format!("promote {two} --table outbox")),
+        ("Gkkc", "reconcile check out --apply".to_owned()),
+        ("GA", format!("operation approve {plan}")),
+        ("j:--break-at-most-once\r", format!("retry {one} --table outbox --break-at-most-once")),
+    ] {
+        assert_eq!(
+            press(&mut board(), &format!("{keys}\r")),
+            Some(format!("{command} --reason=why")),
+            "{keys:?}"
+        );
+    }
+    assert_eq!(press(&mut board(), "jm"), Some(format!("message report {one}")));
+    assert_eq!(press(&mut board(), "Gx"), Some(format!("operation cancel {plan}")));
+}
+
+#[test]
+fn every_offered_command_parses_and_has_no_override() {
+    let mut board = board();
+    let allowed = "--table --status --signature --verdict --older-than --expect --saga --apply --ack --until --reason --";
+    for _ in 0..board.first.lines().len() {
+        for (key, _) in board.chosen().offers().collect::<Vec<_>>() {
+            let action = match board.press(KeyCode::Char(key).into()) {
+                Action::Nothing => board.press(KeyCode::Enter.into()),
+                action => action,
+            };
+            let Action::Run(words) = action else { panic!("{key} ran nothing") };
+            Cli::try_parse_from(["whizbang".to_owned()].iter().chain(&words)).unwrap();
+            let mut flags =
+                words.iter().filter(|word| word.starts_with("--")).filter_map(|word| word.split('=').next());
+            assert!(flags.all(|flag| allowed.split(' ').any(|known| known == flag)), "{words:?}");
+        }
+        press(&mut board, "j");
+    }
+}
+
+#[test]
+fn the_reason_is_asked_for_once_and_offered_again() {
+    let mut board = Board { reason: String::new(), ..board() };
+    assert_eq!(press(&mut board, "jd\r"), None);
+    assert!(press(&mut board, "INC-1\r").unwrap().ends_with("--reason=INC-1"));
+    assert!(press(&mut board, "p\r").unwrap().ends_with("--reason=INC-1"));
+    assert_eq!(press(&mut board, "p\u{1b}"), None);
+}
+
+#[test]
+fn a_refresh_changes_neither_the_selection_nor_a_command_that_waits_for_its_reason() {
+    let mut board = board();
+    press(&mut board, "jjd");
+    board
+        .first
+        .update([heading("instances", "no instance is running")].into_iter().chain(headings()).collect());
+    board.first.sections[1].update_rows(streams(&[3, 2, 1]));
+    let promote = Some(format!("promote {} --table outbox --reason=why", id(2)));
+    assert_eq!(press(&mut board, "\r"), promote);
+    assert_eq!(press(&mut board, "d\r"), promote);
+    assert!(press(&mut board, "jd\r").unwrap().contains(&id(3).to_string()), "new rows go last");
+}
+
+#[test]
+fn a_row_that_is_gone_stays_without_keys_until_the_selection_moves() {
+    let mut board = board();
+    press(&mut board, "j ");
+    board.first.sections[0].update_rows(streams(&[2]));
+    assert!(board.first.selection().unwrap().row().gone);
+    assert_eq!(press(&mut board, "d"), None);
+    assert!(board.notice.is_some());
+    assert!(press(&mut board, "jd\r").unwrap().contains(&id(2).to_string()));
+    assert_eq!(board.first.sections[0].rows.len(), 1);
+}
+
+#[test]
+fn a_read_only_screen_runs_no_change() {
+    for line in [
+        "undo",
+        "whizbang dlq  hold --all",
+        "check --ack poison",
+        "runbook a",
+        "-q undo",
+        "demo stop",
+        "'undo'",
+    ] {
+        let mut board = Board { read_only: true, ..board() };
+        assert_eq!(press(&mut board, &format!(":\u{15}{line}\r")), None, "{line}");
+        assert!(board.notice.is_some(), "{line}");
+    }
+    let mut board = Board { read_only: true, ..board() };
+    assert_eq!(press(&mut board, "jd"), None);
+    assert_eq!(press(&mut board, ":\u{15}whizbang dlq list\r"), Some("dlq list".to_owned()));
+}
+
+#[test]
+fn undo_takes_the_last_change_that_was_not_undone() {
+    let mut board = board();
+    assert_eq!(press(&mut board, "u"), None);
+    for number in [5, 6] {
+        board.record(Row { target: Target::Change(id(number)), ..Row::default() }, None);
+    }
+    assert_eq!(press(&mut board, "u\r"), Some(format!("undo {} --reason=why", id(6))));
+    board.record(Row::default(), Some(id(6)));
+    assert_eq!(press(&mut board, "u\r"), Some(format!("undo {} --reason=why", id(5))));
+}
+
+fn drawn(board: &Board, width: u16, height: u16) -> String {
+    let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
+    terminal.draw(|frame| frame::draw(frame, board, Duration::from_secs(2))).unwrap();
+    terminal.backend().to_string()
+}
+
+#[test]
+fn the_frames_are_as_recorded() {
+    let mut board = board();
+    let mut frames = String::new();
+    for keys in ["j", "jjjj ", "p", "\u{1b}?"] {
+        press(&mut board, keys);
+        let details = board.first.selection().unwrap().row().details.clone();
+        board.report = Some((details, vec!["The explanation.".to_owned()]));
+        frames.extend([(80, 24), (120, 40)].map(|(width, height)| drawn(&board, width, height) + "\n"));
+    }
+    insta::with_settings!({snapshot_path => "../../../../tests/snapshots/watch", prepend_module_to_snapshot => false, omit_expression => true}, {
+        insta::assert_snapshot!("frames", frames);
+    });
+}
+
+#[test]
+fn any_size_can_be_drawn_in_any_mode() {
+    for keys in ["", "G", "jd", "/nothing", ":", "?"] {
+        let mut board = board();
+        board.trouble = Some("the server went away".to_owned());
+        board.report = Some((Details::default(), Vec::new()));
+        press(&mut board, keys);
+        for (width, height) in [(1, 1), (20, 3), (5, 50), (300, 2)] {
+            assert!(!drawn(&board, width, height).contains('\u{1b}'));
+        }
+    }
+}
