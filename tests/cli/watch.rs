@@ -139,7 +139,7 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     let mut terminal = with_reason(&db, &["--actor", "ada"]);
     terminal.expect_screen(": parked");
     // The `y` is typed before the question, so it doesn't answer it.
-    terminal.send("jd\r");
+    terminal.send("j d\r");
     terminal.expect("$ whizbang promote");
     terminal.send("y");
     terminal.expect("[y/N]");
@@ -147,11 +147,12 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
     terminal.expect("Press Enter");
     terminal.send("\r");
     terminal.expect_screen("promote: interrupted");
+    terminal.expect_screen("Esc unmark 1");
     assert_eq!(db.scalar::<i64>(parked).await, 1);
 
     decide(&mut terminal, "d", "y");
     terminal.expect_screen("promote: 1 promoted");
-    terminal.expect_screen("gone");
+    terminal.expect_screen("removed");
     assert_eq!(db.scalar::<i64>(parked).await, 0);
     let recorded = "SELECT actor || ' ' || reason FROM whizbang_operator.operations WHERE action = 'promote'";
     assert_eq!(db.scalar::<String>(recorded).await, "ada INC-1");
@@ -185,13 +186,13 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
     ];
     for (row, key, result) in decisions {
         terminal.wait_for(row, |screen| {
-            screen.contains(row) && !screen.contains("loading") && !screen.contains("gone")
+            screen.contains(row) && !screen.contains("loading") && !screen.contains("removed")
         });
         select(&mut terminal, row);
         decide(&mut terminal, key, "y");
         terminal.expect_screen(result);
         if key != "r" && !result.starts_with("reconcile") {
-            terminal.expect_screen("gone");
+            terminal.expect_screen("removed");
         }
         terminal.send("/\u{15}\rg");
         terminal.wait_for("no filter", |screen| !screen.contains("Esc clear"));

@@ -111,7 +111,7 @@ pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
             "standing",
             "derived from the state by the configuration: running, compensating, compensation-failed, succeeded, failed, ended (outcome unknown) or unknown",
         )
-        .spare().shows(|row| row.standing.name().into()),
+        .labelled("Status").spare().shows(|row| row.standing.name().into()),
         Column::new("progress", "its progress, as returned by the query").spare()
             .shows(|row| row.saga.progress.clone().into()),
         Column::new("started_at", "when it started").spare_last().shows(|row| row.saga.started_at.into()),

@@ -153,6 +153,7 @@ const fn columns() -> [Field<SagaRow<Details>>; 16] {
     }
     columns[at] =
         Column::new("stuck", "why it is stuck, and which tests could not run; empty if it has ended")
+            .lead()
             .shows(|row| why(&row.details.judgement).into());
     columns[at + 1] = Column::new("completion", "which steps are done, and which are missing")
         .shows(|row| row.details.completion.as_ref().and_then(Completion::sentence).into());

@@ -144,7 +144,10 @@ impl Board {
 
     pub fn press(&mut self, key: KeyEvent) -> Action {
         if key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL) {
-            return Action::Interrupt;
+            return match self.mode {
+                Mode::Filter | Mode::Command | Mode::Reason(_) => self.press(KeyCode::Esc.into()),
+                Mode::List | Mode::Details(_) | Mode::Help => Action::Interrupt,
+            };
         }
         self.notice = None;
         match (self.mode.clone(), key.code) {
@@ -200,7 +203,10 @@ impl Board {
                 self.notice = Some("Only messages, dead letters and error groups can be marked.".to_owned());
             }
             KeyCode::Tab => self.mode = Mode::Details(0),
-            KeyCode::Char('/') => (self.input, self.mode) = (page.filter().into(), Mode::Filter),
+            KeyCode::Char('/') => {
+                page.set_filter("");
+                (self.input, self.mode) = (Input::default(), Mode::Filter);
+            }
             KeyCode::Char(':') => {
                 (self.input, self.mode) = (self.chosen().default_command().into(), Mode::Command)
             }
@@ -233,7 +239,10 @@ impl Board {
         }
         self.mode = Mode::List;
         let Some(command) = catalog::find(&words.join(" ")) else {
-            return self.refuse("Start the line with a command. `help all` lists them.");
+            return self.refuse(&format!(
+                "`{}` doesn't start with a command. `help all` lists them.",
+                words.join(" ")
+            ));
         };
         if self.read_only && !is_read_only(line) {
             return self.refuse("This screen is read-only.");

@@ -58,7 +58,10 @@ pub struct Finished {
 impl Finished {
     /// The entry for the log, given the operations that the command recorded, and the change that it reverted.
     pub fn entry(&self, operations: &[Operation]) -> (Row, Option<Uuid>) {
-        let result = match (operations, self.exit) {
+        let name = catalog::find(&self.words.join(" ")).map_or("", |command| command.path);
+        // A repair also records an operation for holding the saga's messages.
+        let own = operations.iter().find(|one| name.strip_prefix("saga ") == Some(one.action.as_str()));
+        let result = match (own.map_or(operations, std::slice::from_ref), self.exit) {
             ([], Some(0)) => "done".to_owned(),
             ([], Some(5)) => "not confirmed".to_owned(),
             ([], Some(130) | None) => "interrupted".to_owned(),
@@ -80,7 +83,6 @@ impl Finished {
         let records = operations
             .iter()
             .map(|one| printed::Command::new(format!("audit show {}", one.operation_id)).line());
-        let name = catalog::find(&self.words.join(" ")).map_or("", |command| command.path);
         let row = Row {
             text: format!("{name}: {result}"),
             at: Some(operations.first().map_or(self.since, |one| one.started_at)),

@@ -67,7 +67,7 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) {
         frame.render_widget(Paragraph::new(rows(board, list)), list);
         let lines = table.iter().map(|line| plain(line)).chain([trend(board)]);
         frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()).dim(), figures);
-        frame.render_widget(explanation(board, details.width), details);
+        frame.render_widget(explanation(board, details), details);
     }
     frame.render_widget(Paragraph::new(footer), bottom);
     if let Some(prompt) = prompt(board).filter(|_| !bottom.is_empty()) {
@@ -160,7 +160,7 @@ fn row(line: Line<'_>, is_selected: bool, folded: usize, now: Instant, width: u1
     let left = format!("{} {indent}{}", if is_selected { '>' } else { ' ' }, row.text);
     let age = row.at.and_then(|at| now.since(at)).map(|age| format!("{:>7}", coarse(age)));
     let right = match line.row {
-        _ if row.gone => "gone".to_owned(),
+        _ if row.gone => "removed".to_owned(),
         None if section.listing.is_some() && !section.is_current && section.rows.is_empty() => {
             "loading…".to_owned()
         }
@@ -198,11 +198,11 @@ fn trend(board: &Board) -> Text<'static> {
     plain(&backlog.into_iter().chain(failures).collect::<Vec<_>>().join("   "))
 }
 
-fn explanation(board: &Board, width: u16) -> Paragraph<'static> {
+fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> Paragraph<'static> {
     let page = board.page();
     let Some(row) = page.selection().map(Line::row) else { return Paragraph::default() };
     let lines = match (&row.details, &board.report) {
-        _ if row.gone => vec!["This is no longer in the list. Move on to remove it.".to_owned()],
+        _ if row.gone => vec!["This row is no longer in this list. Select another one.".to_owned()],
         (Details::Text(lines), _) => lines.iter().cloned().chain(choices(board, page)).collect(),
         (details, Some((read, lines))) if details == read => lines.clone(),
         _ => vec!["Loading…".to_owned()],
@@ -214,8 +214,13 @@ fn explanation(board: &Board, width: u16) -> Paragraph<'static> {
         _ => (0, Style::new().dim()),
     };
     let title = truncate_width(&escape_terminal(&title), usize::from(width)).into_owned();
+    let hint = match board.mode {
+        Mode::Details(_) => Some(" j k scroll, Tab returns "),
+        _ => (lines.len() >= usize::from(height)).then_some(" Tab for more "),
+    };
+    let block = Block::new().borders(Borders::TOP).border_style(style).title(Span::styled(title, style));
     Paragraph::new(lines.iter().map(|line| plain(line)).collect::<Vec<_>>())
-        .block(Block::new().borders(Borders::TOP).border_style(style).title(Span::styled(title, style)))
+        .block(block.title(Text::styled(hint.unwrap_or_default(), style).right_aligned()))
         .wrap(Wrap { trim: false })
         .scroll((top, 0))
 }
@@ -223,10 +228,7 @@ fn explanation(board: &Board, width: u16) -> Paragraph<'static> {
 /// Says what the keys do on a heading, where they act on all of its rows.
 fn choices(board: &Board, page: &Page) -> Vec<String> {
     let chosen = page.chosen();
-    let help = |key| {
-        BINDINGS.iter().find(|binding| binding.key == key).map(|binding| format!("{key}  {}", binding.help))
-    };
-    let lines = chosen.offers().filter_map(|(key, _)| help(key));
+    let lines = chosen.offers().map(|(key, offer)| format!("{key}  {}", offer.description()));
     let scope = (chosen.targets.len() > 1 && chosen.offers().any(|(key, _)| !"au".contains(key)))
         .then(|| "Select a row below, or act on all of them:".to_owned());
     if chosen.is_heading && !board.read_only { scope.into_iter().chain(lines).collect() } else { Vec::new() }
@@ -264,6 +266,9 @@ fn footer(board: &Board, width: usize) -> Vec<Text<'static>> {
     let notice = board.notice.iter().flat_map(|notice| wrap(notice, width)).take(2);
     let mut lines: Vec<Text<'_>> = notice.map(|line| plain(&line).yellow().bold()).collect();
     if let Mode::Reason(words) = &board.mode {
+        if words.iter().any(|word| word == "--ack") {
+            lines.push(plain("This acknowledges every row under the heading. It doesn't fix them.").yellow());
+        }
         let words: Vec<String> = words.iter().map(|word| quote_argument(word)).collect();
         lines.push(plain(&truncate_width(&format!("$ {} {}", program(), words.join(" ")), width)).bold());
     }

@@ -25,6 +25,23 @@ pub struct Offer {
     pub command: String,
 }
 
+impl Offer {
+    /// Says what the command does on a heading.
+    pub fn description(&self) -> &'static str {
+        match self.label {
+            "replay" => "replay: run them again",
+            "retry" => "retry: run them now",
+            "promote" => "promote: move them to the dead letters, so that other messages can run",
+            "hold" => "hold: keep them for later",
+            "park" => "park: pause them until you unpark them",
+            "give up" => "give up: never run them",
+            "reconcile" => "reconcile: complete or compensate each saga, as configured",
+            "acknowledge" => "acknowledge: silence this for 4 hours, unless it gets worse",
+            label => label,
+        }
+    }
+}
+
 pub struct Binding {
     pub key: char,
     pub help: &'static str,
@@ -59,7 +76,7 @@ pub const BINDINGS: [Binding; 9] = [
     },
     Binding {
         key: 'p',
-        help: "postpone: hold dead letters or park messages",
+        help: "hold dead letters, or park messages",
         works_on: "dead letters and messages",
         remedy: Some("park"),
         offer: |chosen| chosen.dead_letters("hold", "dlq hold").or_else(|| chosen.messages("park")),

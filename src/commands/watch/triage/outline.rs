@@ -44,7 +44,9 @@ fn heading(id: String, text: String, about: impl IntoIterator<Item = String>) ->
 fn problem(need: &needs::Need<'_>) -> Section {
     let Finding { name, state, message, .. } = need.finding;
     let listing = Listing::of_check(name);
-    let about = [Some(format!("{}: {message}", state.name())), need.remedy.map(str::to_owned)];
+    // The check's message may count more than the heading does, such as dead letters that the service will retry.
+    let summary = if listing.is_some() { need.text } else { message };
+    let about = [Some(format!("{}: {summary}", state.name())), need.remedy.map(str::to_owned)];
     let mut heading = heading((*name).to_owned(), need.text.to_owned(), about.into_iter().flatten());
     match (&mut heading.details, need.command.words()) {
         (_, words) if listing.is_none() && need.remedy.is_none() && words.starts_with("stream blocked") => {

@@ -172,7 +172,10 @@ impl Session<'_, '_> {
             }
         };
         answered.into_iter().for_each(|(answer, took)| self.accept(answer, took));
-        self.board.page_mut().clear_marks();
+        // After a cancelled command, the same key must act on the same rows, not on the one under the cursor.
+        if matches!(exit, Some(0 | 3)) {
+            self.board.page_mut().clear_marks();
+        }
         self.finished.push(Finished { words, exit, since });
         Ok(())
     }

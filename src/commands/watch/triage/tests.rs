@@ -266,3 +266,12 @@ fn any_size_can_be_drawn_in_any_mode() {
         }
     }
 }
+
+#[test]
+fn ctrl_c_at_a_prompt_cancels_only_the_prompt() {
+    let ctrl_c = KeyEvent::new(KeyCode::Char('c'), KeyModifiers::CONTROL);
+    let mut board = board();
+    board.press(KeyCode::Char('d').into());
+    assert_eq!(board.press(ctrl_c), Action::Nothing);
+    assert_eq!(board.press(ctrl_c), Action::Interrupt);
+}
