@@ -431,6 +431,22 @@ async fn a_later_death_in_the_inbox_supersedes_no_dead_letter_of_the_outbox() {
     assert_eq!(refused.json()["data"][0]["code"], "other-incarnation");
 }
 
+#[tokio::test]
+async fn one_change_revives_only_the_newest_dead_letter_of_a_message() {
+    for verb in ["unhold", "retry-by-service"] {
+        let db = TestDatabase::new(Era::EPlus).await;
+        let message = Uuid::now_v7();
+        let mut ids = Vec::new();
+        for at in ["-3m", "-2m", "-1m"] {
+            ids.push(db.insert(DeadLetter::outbox().source(message).at(at).status(4)).await.to_string());
+        }
+        run(&db, &[verb, &ids[0], &ids[1], &ids[2], "--override-disposition"]).expect_status(3);
+        let pending =
+            "SELECT string_agg(dead_letter_id::text, ' ') FROM wh_dead_letters WHERE recovery_status = 0";
+        assert_eq!(db.scalar::<String>(pending).await, ids[2]);
+    }
+}
+
 async fn a_broken_audit_stops_every_change(db: TestDatabase) {
     let mut screens = Screens::new();
     let id = db.insert(DeadLetter::outbox()).await.to_string();

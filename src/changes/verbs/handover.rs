@@ -19,6 +19,7 @@ use crate::domain::replay::choice::{
     Candidate, Rivalry, only_by_service, replay_table, rivalry, unrecovered,
 };
 use crate::domain::replay::objections::{has_run, not_ours};
+use crate::domain::replay::ownership::Owner;
 use crate::domain::rerun::Route;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
@@ -102,7 +103,8 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
         if before.get(&letter.dead_letter_id) == Some(&false) && !never_ran {
             item.objections.push(has_run(replay_table(letter)));
         }
-        item.objections.extend(owners.values().find_map(|other| runs_from(letter, other)));
+        let rival = owners.values().find_map(|other| runs_from(letter, other));
+        item.objections.extend(rival.or_else(|| newer_in_batch(letter, &ids, &owners)));
         item.objections
             .extend(unreadable.iter().find(|odd| odd.source_id == letter.source_id).map(unknown_rival));
         item.objections.extend(at_most_once(found));
@@ -138,6 +140,25 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
             Some(Objection::new("ran-since", message))
         }
     }
+}
+
+/// Objects if a newer dead letter of the message is in the same batch. While both are given up, neither is a rival of
+/// the other, but this change would revive both.
+fn newer_in_batch(
+    letter: &DeadLetter,
+    batch: &[Uuid],
+    owners: &BTreeMap<Uuid, Candidate>,
+) -> Option<Objection> {
+    let died = |letter: &DeadLetter| (letter.dead_lettered_at, letter.dead_letter_id);
+    let is_newer = |other: &&DeadLetter| {
+        let same_work = other.source_id == letter.source_id && replay_table(other) == replay_table(letter);
+        same_work && unrecovered(other) && died(other) > died(letter) && batch.contains(&other.dead_letter_id)
+    };
+    let ours = owners.values().filter(|other| other.owner != Owner::Foreign);
+    let newer = ours.map(|other| &*other.letter).find(is_newer)?.dead_letter_id;
+    let message =
+        format!("this change includes a newer dead letter of the message, {newer}, so it would run twice");
+    Some(Objection::new("other-incarnation", message))
 }
 
 /// The objection for a message that has another, unreadable dead letter.
