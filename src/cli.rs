@@ -118,6 +118,8 @@ pub enum Command {
     /// Create or upgrade the schema that stores the audit log
     #[command(subcommand)]
     Migrate(commands::migrate::Command),
+    /// Create a profile from a .NET service's connection strings
+    Connect(commands::connect::Connect),
     /// Show and validate the configuration
     #[command(subcommand)]
     Config(commands::config::Command),
@@ -141,6 +143,7 @@ impl Command {
     ) -> Result<Option<ExitStatus>> {
         match self {
             Self::Config(command) => command.run(console, globals, env).map(Some),
+            Self::Connect(command) => command.run(console, globals, env).map(Some),
             Self::Completions(command) => command.run(console).map(Some),
             Self::Man(command) => command.run(console, Cli::whole()).map(Some),
             Self::Demo(command) => command.run(console, env).map(Some),
@@ -197,7 +200,7 @@ impl Command {
             Self::Poison(command) => command.run(context).await.map(Conclusion::from),
             Self::Classify(command) => command.run(context).await.map(Conclusion::from),
             Self::Backlog(command) => command.run(context).await.map(Conclusion::from),
-            Self::Check(command) => command.run(context).await.map(Conclusion::from),
+            Self::Check(command) => command.run(context).await,
             Self::Metrics(command) => command.run(context).await.map(Conclusion::from),
             Self::Watch(command) => command.run(context).await.map(Conclusion::from),
             Self::Stream(command) => command.run(context).await,
@@ -210,20 +213,23 @@ impl Command {
             Self::Release(command) => command.run(context).await,
             Self::Replay(command) => command.run(context).await,
             Self::Undo(command) => command.run(context).await,
-            Self::Runbook(command) => command.run(context, Cli::command()).await.map(Conclusion::from),
+            Self::Runbook(command) => command.run(context, Cli::command()).await,
             Self::Saga(command) => command.run(context).await,
             Self::Reconcile(command) => command.run(context).await.map(Conclusion::from),
             Self::Operation(command) => command.run(context).await,
             Self::Audit(command) => command.run(context).await,
-            Self::Report(command) => command.run(context).await.map(Conclusion::from),
+            Self::Report(command) => command.run(context).await,
             Self::Invariant(command) => command.run(context).await.map(Conclusion::from),
             Self::Finding(command) => command.run(context).await,
             Self::Policy(command) => command.run(context).await,
             Self::Doctor(command) => command.run(context).await.map(Conclusion::from),
             Self::Migrate(command) => command.run(context).await,
-            Self::Config(_) | Self::Completions(_) | Self::Man(_) | Self::Demo(_) | Self::Help(_) => {
-                Err(Error::bug("a command that needs no database asked for one"))
-            }
+            Self::Connect(_)
+            | Self::Config(_)
+            | Self::Completions(_)
+            | Self::Man(_)
+            | Self::Demo(_)
+            | Self::Help(_) => Err(Error::bug("a command that needs no database asked for one")),
         }
     }
 }

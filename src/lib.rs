@@ -19,6 +19,7 @@ mod globals;
 mod help;
 mod input;
 mod launch;
+mod notify;
 mod run;
 mod sagas;
 mod settings;

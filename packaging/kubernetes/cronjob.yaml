@@ -1,8 +1,12 @@
 # Checks every five minutes whether a service needs attention. The job fails on WARNING, CRITICAL and UNKNOWN (exit
 # codes 1, 2 and 3). Its log says what is wrong and which command helps. Set your monitoring to alert on failed jobs.
 #
-#   kubectl create secret generic whizbang --from-literal=url='postgresql://oncall:PASSWORD@db.example/orders?sslmode=verify-full'
+#   kubectl create secret generic whizbang \
+#     --from-literal=url='postgresql://reader:PASSWORD@db.example/orders?sslmode=verify-full&sslrootcert=system'
 #   kubectl apply -f cronjob.yaml
+#
+# If the database has a private CA, mount its certificate and use that path instead of `system`. You can also point
+# secretKeyRef at the service's own Secret, because .NET connection strings are accepted.
 #
 # To run a runbook instead, mount its file from a ConfigMap and set args: [runbook, /etc/whizbang/transient.toml]
 apiVersion: batch/v1

@@ -10,6 +10,7 @@ mod child_process;
 pub mod classify;
 pub mod completions;
 pub mod config;
+pub mod connect;
 pub mod demo;
 pub mod depth;
 pub mod dlq;

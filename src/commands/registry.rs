@@ -19,6 +19,7 @@ pub fn kinds() -> Vec<Outline> {
         super::classify::KIND.outline(),
         super::config::check::KIND.outline(),
         super::config::show::KIND.outline(),
+        super::connect::KIND.outline(),
         super::demo::KIND.outline(),
         super::dlq::campaigns::KIND.outline(),
         super::demo::WORK.outline(),

@@ -9,7 +9,7 @@ pub enum Effect {
     Changes,
     /// Changes a stored operation, and defaults to its reason.
     Continues,
-    /// Needs no database.
+    /// Needs no profile, and changes no database.
     Local,
 }
 
@@ -156,6 +156,7 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
             reads("migrate plan"),
             reads("migrate grants"),
             changes("migrate run"),
+            local("connect"),
             reads("config show"),
             answers("config check"),
         ],

@@ -2,26 +2,29 @@
 
 use uuid::Uuid;
 
+use super::alert::Alert;
 use crate::error::ExitStatus;
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub struct Conclusion {
     pub status: ExitStatus,
     /// The operation, if it changed anything.
     pub made: Option<Uuid>,
     /// What a dry run found.
     pub previewed: Option<Previewed>,
+    /// What `--notify` would post.
+    pub alert: Option<Box<Alert>>,
 }
 
 impl From<ExitStatus> for Conclusion {
     fn from(status: ExitStatus) -> Self {
-        Self { status, made: None, previewed: None }
+        Self { status, made: None, previewed: None, alert: None }
     }
 }
 
 impl From<Previewed> for Conclusion {
     fn from(previewed: Previewed) -> Self {
-        Self { status: ExitStatus::Ok, made: None, previewed: Some(previewed) }
+        Self { status: ExitStatus::Ok, made: None, previewed: Some(previewed), alert: None }
     }
 }
 
@@ -29,6 +32,11 @@ impl Conclusion {
     #[must_use]
     pub fn with_status(self, status: ExitStatus) -> Self {
         Self { status, ..self }
+    }
+
+    #[must_use]
+    pub fn with_alert(self, alert: Alert) -> Self {
+        Self { alert: Some(Box::new(alert)), ..self }
     }
 }
 

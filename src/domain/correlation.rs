@@ -12,6 +12,25 @@ pub struct Correlation {
 }
 
 impl Correlation {
+    /// What a `trace_url` template may contain.
+    pub const PLACEHOLDERS: [&str; 2] = ["{trace_id}", "{correlation_id}"];
+
+    /// Fills in a template. Returns `None` if it needs an id that the message doesn't have.
+    pub fn link(template: &str, found: &[Self]) -> Option<String> {
+        let encoded = |byte: u8| match byte.is_ascii_alphanumeric() || b"-_.~".contains(&byte) {
+            true => char::from(byte).to_string(),
+            false => format!("%{byte:02X}"),
+        };
+        let mut url = template.to_owned();
+        for (placeholder, is_trace) in Self::PLACEHOLDERS.into_iter().zip([true, false]) {
+            if url.contains(placeholder) {
+                let id = &found.iter().find(|correlation| correlation.is_trace == is_trace)?.id;
+                url = url.replace(placeholder, &id.bytes().map(encoded).collect::<String>());
+            }
+        }
+        Some(url)
+    }
+
     /// All correlations in a document, at any depth.
     pub fn all_in(document: &Value) -> Vec<Self> {
         match document {

@@ -1,5 +1,6 @@
 //! Rules without input or output: no database, no files, no terminal, no clock.
 
+pub mod alert;
 pub mod approval;
 pub mod audit_chain;
 pub mod backoff;

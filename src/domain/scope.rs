@@ -25,6 +25,15 @@ impl Scope {
         }
     }
 
+    /// A text that is the same for equal scopes, and stays so in later versions.
+    pub fn key(&self) -> String {
+        match self {
+            Self::Only => String::new(),
+            Self::Named(schemas) => schemas.join(","),
+            Self::All => "*".to_owned(),
+        }
+    }
+
     /// The one schema that a change is about, or `None` for the only one there is. Naming several is a usage error.
     pub fn single(&self) -> Result<Option<&str>> {
         match self {

@@ -96,6 +96,8 @@ impl RecoveryStatus {
     pub const RECOVERED: Self = Self(3);
     /// 4: given up for good.
     pub const GIVEN_UP: Self = Self(4);
+    /// Only for filters.
+    pub const HELD_BY_OPERATOR: Self = Self(-3);
     /// Only for filters, never stored: not recovered, not given up, and not held by an operator.
     pub const UNDECIDED: Self = Self(-1);
 }

@@ -123,6 +123,10 @@ impl<'a> Fleet<'a> {
         answers
     }
 
+    pub fn name(&self) -> &str {
+        self.launch.globals.connection.fleet.as_deref().unwrap_or_default()
+    }
+
     /// The profiles that did not answer, each with its error.
     pub fn failures(&self) -> impl Iterator<Item = (&str, &Error)> {
         self.members.iter().filter_map(|member| Some((member.profile.as_str(), member.failure.as_ref()?)))

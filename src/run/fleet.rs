@@ -6,7 +6,7 @@ use super::run_line;
 use crate::cli::{Cli, Command};
 use crate::commands::{self, dlq, message};
 use crate::domain::catalog::{self, is_change};
-use crate::domain::conclusion::Previewed;
+use crate::domain::conclusion::{Conclusion, Previewed};
 use crate::domain::printed::{self, command};
 use crate::domain::shell::quote_argument;
 use crate::error::{Error, ExitStatus, Result};
@@ -22,14 +22,17 @@ pub(super) fn run(
     path: &str,
     launch: Launch,
     console: &mut Console,
-) -> Result<ExitStatus> {
+) -> Result<Conclusion> {
     let argv = launch.argv.clone();
     let mut fleet = Fleet::new(name, launch, console)?;
     let status = match command {
         // It has its own exit codes, and a database that does not answer is one of its findings.
         Command::Check(check) => return check.run_fleet(&mut fleet),
         Command::Metrics(metrics) => metrics.run_fleet(&mut fleet),
-        Command::Report(report) => report.run_fleet(&mut fleet),
+        Command::Report(report) => {
+            let ended = report.run_fleet(&mut fleet)?;
+            return Ok(Conclusion { status: fleet.conclude(ended.status), ..ended });
+        }
         Command::Dlq(dlq::Command::Groups(groups)) => groups.run_fleet(&mut fleet),
         Command::Message(message::Command::Show(show)) => show.run_fleet(&mut fleet),
         Command::Dlq(dlq::Command::Import(_)) => {
@@ -49,7 +52,7 @@ pub(super) fn run(
             fleet.look(outline, async |context| Ok(run_line(&argv, context).await?.status))
         }
     }?;
-    Ok(fleet.conclude(status))
+    Ok(fleet.conclude(status).into())
 }
 
 /// The report to merge, if the command runs unchanged on each database.

@@ -24,6 +24,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::globals::{Globals, innermost_command};
 use crate::help;
 use crate::launch::{Clock, Launch};
+use crate::notify;
 use crate::settings::{ASKS_FOR_COMPLETIONS, ConnectTarget, Env, Origin};
 use crate::ui::{Console, Streams, is_closed_pipe};
 use crate::view::{Format, Layout};
@@ -54,10 +55,8 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
         Ok(cli) => cli,
         Err(error) => return answer(error, argv, &env, streams),
     };
-    let unreachable = match &cli.command {
-        Some(Command::Check(check)) => Some(check.unreachable()),
-        _ => None,
-    };
+    let unreachable = cli.command.as_ref().and_then(unreachable);
+    let env = env.with_terminal(streams.stderr_is_terminal);
     let clock = Clock::of(&env);
     let now = clock.as_ref().map_or(Instant::Infinity, |clock| clock.now);
     let layout = layout(&cli.globals, &env, &streams, now);
@@ -66,17 +65,27 @@ fn run_command(argv: &[OsString], env: Env, streams: Streams) -> ExitStatus {
     cli.globals.connection.printed().adopt();
     set_interactive(console.interactive());
     let result = clock.and_then(|clock| execute(cli, env, &mut console, argv, &short_ids, clock));
-    result.unwrap_or_else(|error| match unreachable {
-        Some(unreachable) => check::unknown(&mut console, &error, unreachable),
+    result.unwrap_or_else(|error| fail(&mut console, &error, unreachable, argv))
+}
+
+/// The state that `check` reports if it can't reach the server. It is `None` for other commands.
+fn unreachable(command: &Command) -> Option<State> {
+    if let Command::Check(check) = command { Some(check.unreachable()) } else { None }
+}
+
+/// Prints an error and returns its exit code.
+fn fail(console: &mut Console, error: &Error, unreachable: Option<State>, argv: &[OsString]) -> ExitStatus {
+    match unreachable {
+        Some(unreachable) => check::unknown(console, error, unreachable),
         // A closed pipe, as with `head`, is not a failure for a command that only displays data.
-        None if is_closed_pipe(&error) && only_shows(argv) => ExitStatus::Ok,
+        None if is_closed_pipe(error) && only_shows(argv) => ExitStatus::Ok,
         None => {
-            if !is_closed_pipe(&error) {
-                console.error(&error);
+            if !is_closed_pipe(error) {
+                console.error(error);
             }
             error.status()
         }
-    })
+    }
 }
 
 /// Whether a command neither changes anything nor answers by its exit code.
@@ -120,21 +129,48 @@ fn execute(
     };
     let words = argv.iter().map(|word| word.to_string_lossy().into_owned()).collect();
     let launch = Launch { globals, env, argv: words, clock, hard_limit };
-    if let Some(name) = launch.globals.connection.fleet.clone() {
-        return fleet::run(&name, command, &named(argv), launch, console);
-    }
+    let notification = notification(&command).map(|request| (request, launch.clone()));
+    let unreachable = unreachable(&command);
+    let result = match launch.globals.connection.fleet.clone() {
+        Some(name) => fleet::run(&name, command, &named(argv), launch, console),
+        None => run_on_database(command, launch, console, short_ids),
+    };
+    // Print the result before posting it, which may take a while.
+    let status =
+        result.as_ref().map_or_else(|error| fail(console, error, unreachable, argv), |ended| ended.status);
+    notification.iter().for_each(|(request, launch)| notify::send(request, &result, launch, console));
+    Ok(status)
+}
+
+/// What the command's `--notify` asks for.
+fn notification(command: &Command) -> Option<notify::Request> {
+    let (webhook, source, job) = match command {
+        Command::Check(check) => (&check.notify, "check", Some(check.job())),
+        Command::Runbook(runbook) => (&runbook.notify, "runbook", Some(runbook.file().display().to_string())),
+        Command::Report(report) => (&report.notify, "report", None),
+        _ => return None,
+    };
+    Some(notify::Request { webhook: webhook.clone()?, source, job })
+}
+
+fn run_on_database(
+    command: Command,
+    launch: Launch,
+    console: &mut Console,
+    short_ids: &ShortIds,
+) -> Result<Conclusion> {
     let is_doctor = matches!(command, Command::Doctor(_));
     let is_overview = matches!(command, Command::Overview(_));
     let run = async |context: &mut Context<'_>| match short_ids.is_empty() {
         true => command.run(context).await,
         false => run_line(&short_ids.expand(context).await?, context).await,
     };
-    launch.run(console, async |context| match run(context).await.map(|ended| ended.status) {
+    launch.run(console, async |context| match run(context).await {
         Err(error) if is_overview => Err(welcome(error, &context.settings.target)),
         // `doctor` includes this warning in its report.
-        Ok(status) if !is_doctor => {
+        Ok(ended) if !is_doctor => {
             context.warn_of_schema();
-            Ok(status)
+            Ok(ended)
         }
         result => result,
     })
@@ -156,10 +192,10 @@ fn welcome(error: Error, target: &ConnectTarget) -> Error {
         return error;
     }
     Error::new(ExitStatus::Unavailable, "no database specified")
-        .hint(format!("specify one with `{} --database-url postgres://USER@HOST/DATABASE`", program()))
+        .hint(format!("in the folder of your .NET service, run {} to set up a profile", command!("connect")))
         .hint(format!(
-            "to make it permanent, set WHIZBANG_DATABASE_URL or add a profile (see {})",
-            command!("help config")
+            "or use `{} --database-url postgres://USER@HOST/DATABASE`, or set WHIZBANG_DATABASE_URL",
+            program()
         ))
         .hint(format!("to try whizbang without a database, run {}", command!("demo")))
 }

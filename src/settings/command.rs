@@ -1,73 +1,114 @@
-//! Runs a profile's `url_command`.
+//! Runs a command that prints a secret: `url_command` or `password_command`.
 //!
-//! Its standard output is a secret and is never shown. Its standard error is shown with passwords masked.
+//! Its standard output is never shown. On a terminal it may prompt. Otherwise its standard error is shown only if it
+//! fails, with passwords masked.
 
 use std::io::Read;
 use std::process::{Child, Command, Stdio};
-use std::sync::mpsc;
+use std::sync::{Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
 use super::env::Env;
-use super::mask::printable;
+use super::mask::{Secret, printable};
 use super::origin::Origin;
+use super::variables::ASKS_FOR_COMPLETIONS;
 use crate::error::{Error, Result};
 
 const LIMIT: Duration = Duration::from_secs(10);
+/// Long enough to log in with a browser.
+const LIMIT_ON_TERMINAL: Duration = Duration::from_secs(300);
 const POLL: Duration = Duration::from_millis(10);
-/// Enough for any URL or error message.
+/// Enough for any URL, token or error message.
 const LONGEST_OUTPUT: u64 = 64 * 1024;
 
-/// Runs `sh -c command` and returns its trimmed standard output.
-pub(super) fn output(command: &str, origin: &Origin, env: &Env) -> Result<String> {
-    output_within(command, origin, env, LIMIT)
+/// Keeps the commands of a fleet from prompting at the same time.
+static TERMINAL: Mutex<()> = Mutex::new(());
+
+#[derive(Clone)]
+pub struct SecretCommand {
+    /// The configuration key.
+    pub(super) key: &'static str,
+    pub(super) command: String,
+    pub(super) origin: Origin,
+    pub(super) env: Env,
 }
 
-fn output_within(command: &str, origin: &Origin, env: &Env, limit: Duration) -> Result<String> {
-    let failed = |what: &str| Error::config(format!("the url_command of {origin} {what}"));
-    let mut process = Command::new("sh");
-    // The command must not consume our standard input, which may contain message ids.
-    process.arg("-c").arg(command).stdin(Stdio::null()).stdout(Stdio::piped()).stderr(Stdio::piped());
-    process.env_clear().envs(env.variables());
-    own_group(&mut process);
-    let mut child = process.spawn().map_err(|cause| failed("could not be started").because(cause))?;
-    let outputs = (read_in_thread(child.stdout.take()), read_in_thread(child.stderr.take()));
-
-    let deadline = Instant::now() + limit;
-    let status = loop {
-        match child.try_wait() {
-            Ok(Some(status)) => break status,
-            Ok(None) if Instant::now() < deadline => std::thread::sleep(POLL),
-            Ok(None) => {
-                stop(&mut child);
-                return Err(with_complaint(
-                    failed(&format!("timed out after {}", humantime::format_duration(limit))),
-                    &outputs.1.recv_timeout(POLL).unwrap_or_default(),
-                ));
-            }
-            Err(cause) => return Err(failed("could not be monitored").because(cause)),
-        }
-    };
-    // A process that the command left behind may hold the pipe open.
-    let left = || deadline.saturating_duration_since(Instant::now()).max(POLL);
-    let complaint = outputs.1.recv_timeout(left().min(Duration::from_secs(1))).unwrap_or_default();
-    if !status.success() {
-        let error = failed(&format!("failed ({status})"))
-            .hint("run the command in a shell; it should print the database URL and exit with 0");
-        return Err(with_complaint(error, &complaint));
+impl std::fmt::Debug for SecretCommand {
+    /// Omits the command and the environment, which may contain secrets.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "the {} of {}", self.key, self.origin)
     }
-    let Ok(output) = outputs.0.recv_timeout(left()) else {
-        stop(&mut child);
-        return Err(failed("left a background process that is holding its output open"));
-    };
-    let Ok(output) = String::from_utf8(output) else {
-        return Err(failed("printed invalid UTF-8"));
-    };
-    match output.trim() {
-        "" => Err(with_complaint(failed("printed nothing"), &complaint)),
-        url if url.contains('\n') => {
-            Err(failed("printed more than one line").hint("make it print only the URL"))
+}
+
+impl SecretCommand {
+    /// Runs `sh -c command` and returns its trimmed standard output.
+    pub(super) fn output(&self) -> Result<Secret> {
+        // The command might prompt, and the user has only pressed Tab.
+        if self.env.var(ASKS_FOR_COMPLETIONS).is_some() {
+            return Err(Error::config(format!("{} is not run for completions", self.key)));
         }
-        url => Ok(url.to_owned()),
+        if !self.env.has_terminal() {
+            return self.output_within(LIMIT);
+        }
+        let _turn = TERMINAL.lock().unwrap_or_else(PoisonError::into_inner);
+        self.output_within(LIMIT_ON_TERMINAL)
+    }
+
+    fn spawn(&self) -> std::io::Result<Child> {
+        let mut process = Command::new("sh");
+        process.arg("-c").arg(&self.command).stdout(Stdio::piped()).env_clear().envs(self.env.variables());
+        // The command must not consume our standard input, which may contain message ids.
+        match self.env.has_terminal().then(|| std::fs::File::open("/dev/tty")) {
+            Some(Ok(terminal)) => process.stdin(terminal).spawn(),
+            Some(Err(_)) | None => {
+                own_group(&mut process);
+                process.stdin(Stdio::null()).stderr(Stdio::piped()).spawn()
+            }
+        }
+    }
+
+    fn output_within(&self, limit: Duration) -> Result<Secret> {
+        let failed = |what: &str| Error::config(format!("{self:?} {what}"));
+        let mut child = self.spawn().map_err(|cause| failed("could not be started").because(cause))?;
+        let outputs = (read_in_thread(child.stdout.take()), read_in_thread(child.stderr.take()));
+
+        let deadline = Instant::now() + limit;
+        let status = loop {
+            match child.try_wait() {
+                Ok(Some(status)) => break status,
+                Ok(None) if Instant::now() < deadline => std::thread::sleep(POLL),
+                Ok(None) => {
+                    stop(&mut child);
+                    return Err(with_complaint(
+                        failed(&format!("timed out after {}", humantime::format_duration(limit))),
+                        &outputs.1.recv_timeout(POLL).unwrap_or_default(),
+                    ));
+                }
+                Err(cause) => return Err(failed("could not be monitored").because(cause)),
+            }
+        };
+        // A process that the command left behind may hold the pipe open.
+        let left = || deadline.saturating_duration_since(Instant::now()).clamp(POLL, LIMIT);
+        let complaint = outputs.1.recv_timeout(left().min(Duration::from_secs(1))).unwrap_or_default();
+        if !status.success() {
+            let error = failed(&format!("failed ({status})"))
+                .hint("run the command in a shell; it should print one line and exit with 0");
+            return Err(with_complaint(error, &complaint));
+        }
+        let Ok(output) = outputs.0.recv_timeout(left()) else {
+            stop(&mut child);
+            return Err(failed("left a background process that is holding its output open"));
+        };
+        let Ok(output) = String::from_utf8(output) else {
+            return Err(failed("printed invalid UTF-8"));
+        };
+        match output.trim() {
+            "" => Err(with_complaint(failed("printed nothing"), &complaint)),
+            line if line.contains('\n') => {
+                Err(failed("printed more than one line").hint("make it print only the value"))
+            }
+            line => Ok(Secret::new(line)),
+        }
     }
 }
 
@@ -121,7 +162,9 @@ mod tests {
 
     fn run(command: &str) -> Result<String> {
         let env = Env::empty().with("PATH", std::env::var_os("PATH").unwrap()).with("WHO", "ann");
-        output_within(command, &Origin::Default, &env, Duration::from_millis(500))
+        let command =
+            SecretCommand { key: "url_command", command: command.to_owned(), origin: Origin::Default, env };
+        Ok(command.output_within(Duration::from_millis(500))?.reveal().to_owned())
     }
 
     fn error_text(command: &str) -> String {

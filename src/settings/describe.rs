@@ -50,6 +50,7 @@ impl Settings {
             row("sslkey", target.client_key.as_ref(), |path| path.display().to_string()),
             row("options", target.server_options.as_ref(), |options| server_options(options)),
             row("schema", Some(&self.schemas), schemas),
+            row("trace_url", self.trace_url.as_ref(), String::clone),
             row("partial_view", Some(&self.partial_view), ToString::to_string),
             row("statement_timeout", Some(&self.statement_timeout), duration),
             row("lock_timeout", Some(&self.lock_timeout), duration),

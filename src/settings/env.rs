@@ -11,6 +11,7 @@ pub struct Env {
     os_user: Option<String>,
     working_folder: PathBuf,
     socket_folders: Vec<PathBuf>,
+    has_terminal: bool,
 }
 
 impl Env {
@@ -30,6 +31,7 @@ impl Env {
             working_folder: std::env::current_dir().unwrap_or_default(),
             // Where distributions (Debian, Fedora) and PostgreSQL itself put the socket.
             socket_folders: vec![PathBuf::from("/var/run/postgresql"), PathBuf::from("/tmp")],
+            has_terminal: false,
         }
     }
 
@@ -65,6 +67,16 @@ impl Env {
     pub fn with_working_folder(mut self, folder: impl Into<PathBuf>) -> Self {
         self.working_folder = folder.into();
         self
+    }
+
+    /// Says whether somebody is there to answer the prompts of a configured command.
+    #[must_use]
+    pub fn with_terminal(self, has_terminal: bool) -> Self {
+        Self { has_terminal, ..self }
+    }
+
+    pub(super) fn has_terminal(&self) -> bool {
+        self.has_terminal
     }
 
     /// Adds a folder to search for a socket when no host is given.
@@ -109,7 +121,7 @@ impl Env {
         &self.socket_folders
     }
 
-    pub(super) fn absolute(&self, path: impl AsRef<Path>) -> PathBuf {
+    pub fn absolute(&self, path: impl AsRef<Path>) -> PathBuf {
         self.working_folder.join(path)
     }
 

@@ -22,6 +22,9 @@ use super::origin::{Origin, Sourced};
 use super::problems::Problems;
 use super::retention::RetentionFile;
 use super::saga::{self, SagaFile};
+use super::url_source::UrlSource;
+use super::webhook::{self, WebhookFile};
+use crate::domain::correlation::Correlation;
 use crate::domain::redact::Redactor;
 use crate::error::{Error, Result};
 use crate::input::limits::{REPORTED_MISTAKES, SETTINGS_BYTES, read_file};
@@ -42,6 +45,7 @@ pub(super) struct Configuration {
     pub default_profile: Option<Sourced<String>>,
     pub profiles: BTreeMap<String, ProfileFile>,
     pub fleets: BTreeMap<String, FleetFile>,
+    pub webhooks: BTreeMap<String, WebhookFile>,
     pub redact_keys: Option<Sourced<Vec<String>>>,
     pub invariants: Vec<InvariantFile>,
     pub sagas: BTreeMap<String, SagaFile>,
@@ -67,6 +71,8 @@ struct ConfigurationFile {
     judgement: JudgementFile,
     #[serde(default)]
     fleet: BTreeMap<String, FleetFile>,
+    #[serde(default)]
+    notify: BTreeMap<String, WebhookFile>,
 }
 
 #[derive(Clone, Default, Deserialize)]
@@ -79,6 +85,11 @@ pub(super) struct ProfileFile {
     pub partial_view: Option<bool>,
     #[serde(default, deserialize_with = "duration")]
     pub statement_timeout: Option<Duration>,
+    pub url_from: Option<UrlSource>,
+    pub user: Option<String>,
+    pub password_command: Option<String>,
+    #[serde(default, deserialize_with = "trace_url")]
+    pub trace_url: Option<String>,
 }
 
 impl std::fmt::Debug for ProfileFile {
@@ -105,6 +116,16 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(
         return Err(serde::de::Error::custom("zero is not allowed because it would mean no limit"));
     }
     Ok(Some(duration))
+}
+
+fn trace_url<'de, D: Deserializer<'de>>(deserializer: D) -> std::result::Result<Option<String>, D::Error> {
+    let template = String::deserialize(deserializer)?;
+    match Correlation::PLACEHOLDERS.iter().any(|placeholder| template.contains(placeholder)) {
+        true => Ok(Some(template)),
+        false => {
+            Err(serde::de::Error::custom(format!("must contain {}", Correlation::PLACEHOLDERS.join(" or "))))
+        }
+    }
 }
 
 /// Reads the configuration file, if there is one. On failure, records every problem and returns `None`.
@@ -151,12 +172,17 @@ fn load_from(
 ) -> Option<Option<Configuration>> {
     let shown = env.display(path);
     let Some(text) = problems.keep(read(path, &shown))? else { return Some(None) };
-    let file = parse::<ConfigurationFile>(&text, &shown, find, problems)?;
+    of_text(&text, shown, find, problems).map(Some)
+}
+
+fn of_text(text: &str, shown: String, find: FindProblems, problems: &mut Problems) -> Option<Configuration> {
+    let file = parse::<ConfigurationFile>(text, &shown, find, problems)?;
     let in_file = || Origin::File(shown.clone());
-    Some(Some(Configuration {
+    Some(Configuration {
         default_profile: file.default_profile.map(|name| Sourced::new(name, in_file())),
         profiles: file.profile,
         fleets: file.fleet,
+        webhooks: file.notify,
         invariants: file.invariant,
         redact_keys: file.redact.and_then(|redact| redact.keys).map(|keys| Sourced::new(keys, in_file())),
         sagas: file.saga,
@@ -166,10 +192,10 @@ fn load_from(
             .map(|items| Sourced::new(items, in_file())),
         classification: Classification { rules: file.classify, judgement: file.judgement },
         shown: Some(shown),
-    }))
+    })
 }
 
-fn read(path: &Path, shown: &str) -> Result<Option<String>> {
+pub(super) fn read(path: &Path, shown: &str) -> Result<Option<String>> {
     match read_file(path, SETTINGS_BYTES) {
         Ok(text) => Ok(Some(text)),
         Err(cause) if matches!(cause.kind(), ErrorKind::NotFound | ErrorKind::NotADirectory) => Ok(None),
@@ -250,6 +276,7 @@ fn configuration_problems(table: &DeTable<'_>, faults: &mut Vec<Fault>) {
             ("invariant", DeValue::Array(sections)) => invariant::problems(sections, faults),
             ("saga", DeValue::Table(sagas)) => saga::problems(sagas, &profile_names(table), faults),
             ("fleet", DeValue::Table(fleets)) => fleet::problems(fleets, &profile_names(table), faults),
+            ("notify", DeValue::Table(webhooks)) => webhook::problems(webhooks, faults),
             ("classify", _) => classify_problems(value, faults),
             ("judgement", DeValue::Table(keys)) => judgement_problems(keys, faults),
             ("redact", DeValue::Table(keys)) => key_problems::<RedactFile>(keys, "redact", faults),
@@ -270,19 +297,29 @@ fn profile_names<'t>(table: &'t DeTable<'_>) -> Vec<&'t str> {
 
 fn profile_problems(table: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
     key_problems::<ProfileFile>(table, path, faults);
-    let position =
-        |name: &str| table.iter().find(|(key, _)| key.get_ref() == name).map(|(key, _)| key.span().start);
-    match (position("url"), position("url_command")) {
-        (Some(first), Some(second)) => faults.push(Fault::new(
-            first.max(second),
-            format!("{} has both url and url_command; only one is allowed", path),
+    exactly_one_of(&["url", "url_command", "url_from"], table, path, faults);
+}
+
+pub(super) fn exactly_one_of(names: &[&str], table: &DeTable<'_>, path: &str, faults: &mut Vec<Fault>) {
+    let found: Vec<_> = names.iter().filter_map(|name| Some(table.get_key_value(*name)?.0)).collect();
+    match found[..] {
+        [_] => {}
+        [first, second, ..] => faults.push(Fault::new(
+            first.span().start.max(second.span().start),
+            format!("{path} has both {} and {}; only one is allowed", first.get_ref(), second.get_ref()),
         )),
-        (None, None) => {
+        [] => {
             let at = table.iter().map(|(key, _)| key.span().start).min().unwrap_or(0);
-            faults.push(Fault::new(at, format!("{} has neither url nor url_command", path)));
+            faults.push(Fault::new(at, format!("{path} has neither {}", names.join(" nor "))));
         }
-        _ => {}
     }
+}
+
+/// Checks a text that is about to become the user's configuration file.
+pub(super) fn validate(text: &str, shown: &str) -> Result<Configuration> {
+    let mut problems = Problems::default();
+    let configuration = of_text(text, shown.to_owned(), user_problems, &mut problems);
+    problems.into_first().map_or(Ok(configuration.unwrap_or_default()), Err)
 }
 
 /// Validates each key of a table separately.

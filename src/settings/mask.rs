@@ -7,7 +7,8 @@ use crate::domain::tools::text::escape_terminal;
 pub(super) const MASK: &str = "***";
 
 /// A text that is never shown: `Debug` and `Display` print `***`.
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, serde::Deserialize)]
+#[serde(transparent)]
 pub struct Secret(String);
 
 impl Secret {

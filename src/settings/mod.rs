@@ -10,6 +10,7 @@ mod command;
 mod connection_string;
 mod demo;
 mod describe;
+mod dotnet;
 mod env;
 mod file;
 mod file_setting;
@@ -19,6 +20,7 @@ mod input;
 mod invariant;
 mod lookup;
 mod mask;
+mod new_profile;
 mod origin;
 mod parameters;
 mod passfile;
@@ -32,16 +34,21 @@ mod servers;
 mod service_file;
 mod target;
 mod tls;
+mod url_source;
 mod variables;
+mod webhook;
 
 pub use check::{Finding, Severity, check};
 pub use demo::demo_config_path;
 pub use describe::SettingRow;
+pub use dotnet::{Candidate, discover};
 pub use env::Env;
 pub use file::{configured_redactor, usable_profiles};
 pub use file_setting::FileSetting;
 pub use flags::SettingsFlags;
 pub use fleet::{fleet_names, fleet_profiles};
+pub use mask::Secret;
+pub use new_profile::NewProfile;
 pub use origin::{Origin, Sourced};
 pub use resolve::{Settings, environment_name, resolve};
 pub use retention::LEAST_RETENTION;
@@ -49,6 +56,7 @@ pub use servers::{Host, Server, WantedServer};
 pub use target::ConnectTarget;
 pub use tls::{RootCertificates, SslMode};
 pub use variables::{ASKS_FOR_COMPLETIONS, PARENT_OPERATION, PARENT_SERVER, VARIABLES};
+pub use webhook::{Webhook, WebhookFormat};
 
 #[cfg(test)]
 #[cfg(unix)]

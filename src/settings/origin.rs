@@ -20,6 +20,9 @@ pub enum Origin {
     },
     /// A file that is not about one profile: the configuration, the password file, a default certificate.
     File(String),
+    /// A section of the configuration file, such as `notify.team`.
+    Section(String),
+    PasswordCommand,
     OsUser,
     Default,
     /// A default that was derived; the text says from what.
@@ -33,6 +36,8 @@ impl fmt::Display for Origin {
             Self::Profile { name, file } => write!(f, "profile {name} in {file}"),
             Self::Service { name, file } => write!(f, "service {name} in {file}"),
             Self::File(file) => f.write_str(file),
+            Self::Section(name) => write!(f, "[{name}]"),
+            Self::PasswordCommand => f.write_str("password_command"),
             Self::OsUser => f.write_str("operating system user"),
             Self::Default => f.write_str("default"),
             Self::Derived(from) => write!(f, "default ({from})"),

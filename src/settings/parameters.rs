@@ -74,6 +74,8 @@ pub(super) const PARAMETERS: &[Parameter] = &[
     used("servicefile", "PGSERVICEFILE"),
     used("target_session_attrs", "PGTARGETSESSIONATTRS"),
     used("load_balance_hosts", "PGLOADBALANCEHOSTS"),
+    // libpq lacks this one. It chooses among the services of a database.
+    Parameter { name: "search_path", variable: None, treatment: Treatment::Used },
     // `channel_binding.rs` rejects every value but `disable` and `prefer`, and suggests an alternative.
     used("channel_binding", "PGCHANNELBINDING"),
     // These make no difference, because the session is always named whizbang-cli, uses UTF-8 and is short.

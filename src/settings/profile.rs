@@ -3,7 +3,7 @@
 //! A URL from a source with higher precedence disables the profile, so that the profile's environment and schema are
 //! never applied to a different database.
 
-use super::command;
+use super::command::SecretCommand;
 use super::connection_string::ConnectionString;
 use super::demo::is_demo;
 use super::env::Env;
@@ -11,7 +11,7 @@ use super::file::{self, Configuration, ProfileFile};
 use super::flags::SettingsFlags;
 use super::origin::{Origin, Sourced};
 use super::problems::Problems;
-use super::variables::ASKS_FOR_COMPLETIONS;
+use super::target::ConnectTarget;
 use crate::domain::printed::command;
 use crate::error::{Error, Result};
 
@@ -66,8 +66,7 @@ pub(super) fn select(
                 false => None,
             };
             let profile = find(name, env, demo.as_ref().or(configuration), problems)?;
-            let text = problems.keep(url_of(&profile, env))?;
-            let url = problems.keep(parse(Sourced::new(text, profile.origin.clone())))?;
+            let url = problems.keep(profile.url(env))?;
             Some(SelectedSource { url: Some(url), profile: Some(profile), demo })
         }
         SourceChoice::Neither => Some(SelectedSource::default()),
@@ -161,14 +160,28 @@ fn running_demo(env: &Env, problems: &mut Problems) -> Option<Configuration> {
     configuration
 }
 
-fn url_of(profile: &Profile, env: &Env) -> Result<String> {
-    match (&profile.file.url, &profile.file.url_command) {
-        (Some(url), None) => Ok(url.clone()),
-        // The command might prompt for a password, and the user has only pressed Tab.
-        (None, Some(_)) if env.var(ASKS_FOR_COMPLETIONS).is_some() => {
-            Err(Error::config("url_command is not run for completions"))
+impl Profile {
+    pub fn url(&self, env: &Env) -> Result<Sourced<ConnectionString>> {
+        let text = match (&self.file.url, &self.file.url_command, &self.file.url_from) {
+            (Some(url), ..) => url.clone(),
+            (_, Some(command), _) => self.command("url_command", command, env).output()?.reveal().to_owned(),
+            (.., Some(source)) => source.read(&self.origin, env)?,
+            _ => return Err(Error::config(format!("{} has no url", self.origin))),
+        };
+        let mut url = parse(Sourced::new(text, self.origin.clone()))?;
+        self.file.user.iter().for_each(|user| url.value.set_user(user));
+        Ok(url)
+    }
+
+    /// Adds the profile's `password_command`, which overrides every other source of a password.
+    pub fn complete(&self, target: ConnectTarget, env: &Env) -> ConnectTarget {
+        match &self.file.password_command {
+            Some(command) => target.with_password_command(self.command("password_command", command, env)),
+            None => target,
         }
-        (None, Some(command)) => command::output(command, &profile.origin, env),
-        _ => Err(Error::config(format!("{} must have either url or url_command", profile.origin))),
+    }
+
+    fn command(&self, key: &'static str, command: &str, env: &Env) -> SecretCommand {
+        SecretCommand { key, command: command.to_owned(), origin: self.origin.clone(), env: env.clone() }
     }
 }

@@ -39,6 +39,8 @@ pub struct Settings {
     /// database.
     pub overridden_production_profile: Option<Sourced<String>>,
     pub schemas: Sourced<Scope>,
+    /// The template for links to a message's trace.
+    pub trace_url: Option<Sourced<String>>,
     /// Whether row-level security is meant to hide rows from this role.
     pub partial_view: Sourced<bool>,
     /// Between 1 ms and 24 days.
@@ -161,6 +163,10 @@ pub(super) fn gather(flags: &SettingsFlags, env: &Env, problems: &mut Problems) 
         false => None,
     };
     let target = lookup.as_ref().and_then(|lookup| target::resolve(lookup, env, problems));
+    let target = match &selected.profile {
+        Some(profile) => target.map(|target| profile.complete(target, env)),
+        None => target,
+    };
     let lookup = lookup.unwrap_or_else(|| Lookup::without_service(selected.url.as_ref(), env));
     let configuration = selected.demo.take().or(configuration);
     let inputs = Inputs { flags, env, selected, lookup, left_out };
@@ -238,6 +244,8 @@ impl Inputs<'_> {
                 .and_then(|found| Some(Sourced::new(found.file.environment.clone()?, in_profile(found)))),
             overridden_production_profile: overridden_production_profile(&configuration, &self.selected),
             schemas: schemas?,
+            trace_url: profile
+                .and_then(|found| Some(Sourced::new(found.file.trace_url.clone()?, in_profile(found)))),
             partial_view: partial_view?,
             statement_timeout: statement_timeout?,
             lock_timeout: lock_timeout?,

@@ -53,11 +53,20 @@ pub enum WantedServer {
     Standby,
     /// Falls back to any server if there is no standby.
     PreferStandby,
+    /// Falls back to any server if there is no primary. Only Npgsql and JDBC have it.
+    PreferPrimary,
 }
 
 impl WantedServer {
-    const ALL: [Self; 6] =
-        [Self::Any, Self::ReadWrite, Self::ReadOnly, Self::Primary, Self::Standby, Self::PreferStandby];
+    const ALL: [Self; 7] = [
+        Self::Any,
+        Self::ReadWrite,
+        Self::ReadOnly,
+        Self::Primary,
+        Self::Standby,
+        Self::PreferStandby,
+        Self::PreferPrimary,
+    ];
 
     /// libpq's name.
     pub fn name(self) -> &'static str {

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 
 use super::channel_binding;
+use super::command::SecretCommand;
 use super::env::Env;
 use super::lookup::Lookup;
 use super::mask::Secret;
@@ -42,6 +43,10 @@ pub struct ConnectTarget {
     pub client_key: Option<Sourced<PathBuf>>,
     /// Server settings from `options` or `PGOPTIONS`, as name and value.
     pub server_options: Option<Sourced<Vec<(String, String)>>>,
+    /// The schemas of a driver's `Search Path`. The first one that holds a service is chosen by default.
+    pub search_path: Vec<String>,
+    /// Prints the password for each new connection.
+    pub password_command: Option<SecretCommand>,
     /// What the user should know about this target, for `config check` and `-v`.
     pub notes: Vec<String>,
 }
@@ -56,6 +61,36 @@ impl ConnectTarget {
     pub fn on(&self, server: &Server) -> Self {
         let wanted = Sourced::default(WantedServer::Any);
         Self { server: server.clone(), others: Vec::new(), wanted, ..self.clone() }
+    }
+
+    /// Makes the password come from a command. Until that has run, the password is only known by its origin.
+    pub(super) fn with_password_command(mut self, command: SecretCommand) -> Self {
+        self.set_password(&Sourced::new(Secret::new(""), Origin::PasswordCommand));
+        Self { password_command: Some(command), ..self }
+    }
+
+    /// Runs the `password_command`, if there is one, because the previous token may have expired.
+    pub async fn with_fresh_password(&self) -> Result<Self> {
+        let mut target = self.clone();
+        if let Some(command) = self.password_command.clone() {
+            let output = tokio::task::spawn_blocking(move || command.output()).await;
+            let password =
+                output.map_err(|cause| Error::bug("the password_command was lost").because(cause))??;
+            target.set_password(&Sourced::new(password, Origin::PasswordCommand));
+        }
+        Ok(target)
+    }
+
+    fn set_password(&mut self, password: &Sourced<Secret>) {
+        let servers = std::iter::once(&mut self.server).chain(&mut self.others);
+        servers.for_each(|server| server.password = Some(password.clone()));
+    }
+
+    /// Keeps the `password_command` off the terminal, for as long as something else uses it.
+    pub fn forbid_prompts(&mut self) {
+        if let Some(command) = &mut self.password_command {
+            command.env = command.env.clone().with_terminal(false);
+        }
     }
 
     /// Pins the target to a resolved address.
@@ -207,12 +242,23 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
         client_certificate: tls.client_certificate,
         client_key: tls.client_key,
         server_options,
+        search_path: lookup.value("search_path").map(|path| schemas(&path.value)).unwrap_or_default(),
+        password_command: None,
         notes,
     };
     Some(match env.var(PARENT_SERVER) {
         Some(place) => target.restricted_to(place),
         None => target,
     })
+}
+
+/// Splits a search path. As in PostgreSQL, names without quotes are lower case.
+fn schemas(search_path: &str) -> Vec<String> {
+    let name = |part: &str| match part.strip_prefix('"').and_then(|rest| rest.strip_suffix('"')) {
+        Some(quoted) => quoted.replace("\"\"", "\""),
+        None => part.to_lowercase(),
+    };
+    search_path.split(',').map(str::trim).map(name).collect()
 }
 
 /// Warns if address and host come from different sources, because one may be left over from earlier work.

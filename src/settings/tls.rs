@@ -105,19 +105,24 @@ pub(super) fn resolve(lookup: &Lookup<'_>, env: &Env, problems: &mut Problems) -
             notes: Vec::new(),
         });
     }
+    let verifies = matches!(mode.value, SslMode::VerifyCa | SslMode::VerifyFull);
     let roots = match explicit_roots {
         Some(roots) if wants_system => Some(Sourced::new(RootCertificates::System, roots.origin)),
         Some(roots) => {
             let file = problems.keep(readable("sslrootcert", roots, env))?;
             Some(file.map(RootCertificates::File))
         }
-        None => default_file(env, "root.crt").map(|file| file.map(RootCertificates::File)),
+        None => default_file(env, "root.crt").map(|file| file.map(RootCertificates::File)).or_else(|| {
+            let of_driver = lookup.string_with("sslmode").is_some_and(|string| string.of_driver);
+            let origin = Origin::Derived("no root certificate was specified");
+            (verifies && of_driver).then(|| Sourced::new(RootCertificates::System, origin))
+        }),
     };
     if let Some(Sourced { value: RootCertificates::File(path), origin }) = &roots {
         // sqlx would silently ignore an invalid file.
         problems.keep(refuse_other_than("certificate", "-----BEGIN CERTIFICATE-----", path, origin))?;
     }
-    if roots.is_none() && matches!(mode.value, SslMode::VerifyCa | SslMode::VerifyFull) {
+    if roots.is_none() && verifies {
         // Fail as libpq does. sqlx would silently fall back to the system's authorities.
         problems.push(
             Error::config(format!("sslmode {} from {} needs a root certificate", mode.value, mode.origin))

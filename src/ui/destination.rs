@@ -39,8 +39,11 @@ impl Destination {
     /// Makes the file world-readable regardless of the umask, for a collector that runs as another user.
     #[cfg(unix)]
     pub fn readable_by_all(&mut self) -> Result<()> {
-        let mode = std::os::unix::fs::PermissionsExt::from_mode(0o644);
-        self.file.get_ref().set_permissions(mode).map_err(|error| failure(&self.path, error))
+        self.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o644))
+    }
+
+    pub fn set_permissions(&mut self, permissions: fs::Permissions) -> Result<()> {
+        self.file.get_ref().set_permissions(permissions).map_err(|error| failure(&self.path, error))
     }
 
     pub fn write(&mut self, text: &str) -> Result<()> {

@@ -1,9 +1,10 @@
 //! Terminal prompts. Callers must check that the session is interactive. Ctrl-C is an interrupted error (130).
 
 use dialoguer::console::{Key, Term};
-use dialoguer::{Confirm, Input};
+use dialoguer::{Confirm, Input, Select};
 use nix::sys::termios::{FlushArg, tcflush};
 
+use crate::domain::tools::text::escape_terminal;
 use crate::error::{Error, ExitStatus, Result};
 use crate::view::wrap;
 
@@ -16,8 +17,21 @@ pub const DISCARD_TYPEAHEAD: &str = "WHIZBANG_DISCARD_TYPEAHEAD";
 
 /// Asks a yes-or-no question that defaults to no.
 pub fn confirm(question: &str) -> Result<bool> {
+    confirm_or(question, false)
+}
+
+pub fn confirm_or(question: &str, default: bool) -> Result<bool> {
     let question = last_line(question).map_err(unanswered)?;
-    Confirm::new().with_prompt(question).default(false).interact().map_err(unanswered)
+    Confirm::new().with_prompt(question).default(default).interact().map_err(unanswered)
+}
+
+/// Lets the user pick an item with the arrow keys, and returns its index.
+pub fn choose(question: &str, items: &[String]) -> Result<usize> {
+    let items = items.iter().map(|item| escape_terminal(item));
+    let chosen = Select::new().with_prompt(question).items(items).default(0).interact_opt();
+    // The menu hides the cursor, and doesn't restore it after Ctrl-C.
+    let _ = Term::stderr().show_cursor();
+    chosen.map_err(unanswered)?.ok_or_else(declined)
 }
 
 /// Prints all but the last line of a question and returns that line, because dialoguer can redraw only one line.

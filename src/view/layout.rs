@@ -21,6 +21,9 @@ pub enum Format {
     Csv,
     /// Ids only, one per line
     Ids,
+    /// Markdown, for tickets and job summaries
+    #[value(alias = "md")]
+    Markdown,
 }
 
 /// Everything a writer needs to know besides the rows.
@@ -78,7 +81,7 @@ impl Layout {
             let shown = |column: &Column| {
                 (!column.per_service || self.several_services)
                     && match self.format {
-                        Format::Table => !column.wide || self.wide,
+                        Format::Table | Format::Markdown => !column.wide || self.wide,
                         _ => !column.drawn,
                     }
             };

@@ -11,6 +11,7 @@ mod fit;
 mod json;
 mod kind;
 mod layout;
+pub mod markdown;
 mod recorded;
 mod sparkline;
 mod table;

@@ -48,7 +48,7 @@ pub fn write(
 }
 
 /// The message for an empty list. Kinds with several rows have plural names.
-fn nothing(kind: &Outline) -> String {
+pub(super) fn nothing(kind: &Outline) -> String {
     if kind.name.ends_with('s') {
         format!("No {} found.", kind.name.replace('-', " "))
     } else {
@@ -57,7 +57,7 @@ fn nothing(kind: &Outline) -> String {
 }
 
 /// The columns to show for one record. That is all visible ones, unless the row is abbreviated.
-fn shown(kind: &Outline, visible: &[usize], row: &[Cell], layout: &Layout) -> Vec<usize> {
+pub(super) fn shown(kind: &Outline, visible: &[usize], row: &[Cell], layout: &Layout) -> Vec<usize> {
     let Shape::Report(brief) = kind.shape else { return visible.to_vec() };
     let deciding_column = kind.position(brief.by);
     let value = deciding_column.and_then(|index| match &row[index] {
@@ -296,7 +296,7 @@ fn is_sentence(cell: &Cell, text: &str) -> bool {
     }
 }
 
-fn is_nothing(cell: &Cell) -> bool {
+pub(super) fn is_nothing(cell: &Cell) -> bool {
     match cell {
         Cell::None => true,
         Cell::List(list) => list.is_empty(),
@@ -384,7 +384,7 @@ fn record(
 }
 
 /// Formats a list cell: only the first line, and without namespaces on a terminal.
-fn short(column: &Column, cell: &Cell, layout: &Layout) -> String {
+pub(super) fn short(column: &Column, cell: &Cell, layout: &Layout) -> String {
     match cell {
         Cell::Text(text) if !layout.wide && !column.whole => {
             let line = escape_terminal(first_line(text));
@@ -398,7 +398,7 @@ fn short(column: &Column, cell: &Cell, layout: &Layout) -> String {
     }
 }
 
-fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String {
+pub(super) fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String {
     match cell {
         Cell::None => "-".to_owned(),
         Cell::Text(text) => escape_terminal(text).into_owned(),

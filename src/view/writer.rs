@@ -9,7 +9,7 @@ use super::json::Object;
 use super::kind::Kind;
 use super::layout::{Format, Layout, Shown};
 use super::recorded::Recorded;
-use super::{delimited, table};
+use super::{delimited, markdown, table};
 use crate::domain::tools::cursor::{Cursor, Position};
 
 /// The `summary` object of a report.
@@ -78,7 +78,7 @@ impl<'a> Writer<'a> {
             return Ok(());
         }
         match self.layout.format {
-            Format::Table => self.kept.push(cells),
+            Format::Table | Format::Markdown => self.kept.push(cells),
             Format::Json => {
                 if first {
                     self.json_head()?;
@@ -129,17 +129,31 @@ impl<'a> Writer<'a> {
             return Ok(());
         }
         match self.layout.format {
-            Format::Table
+            Format::Table | Format::Markdown
                 if self.written == 0 && summary.get("left_out").is_some_and(|parts| parts[0].is_string()) =>
             {
                 writeln!(self.out, "Nothing found in the part that was read.")?;
             }
-            Format::Table if self.written == 0 && summary.contains_key("partial_view") => {
+            Format::Table | Format::Markdown if self.written == 0 && summary.contains_key("partial_view") => {
                 writeln!(self.out, "Nothing found in the rows that this role can see.")?;
             }
             Format::Table => {
                 let rows = std::mem::take(&mut self.kept);
                 table::write(self.out, &self.shown.outline, &self.shown.visible, &rows, &self.layout)?;
+            }
+            Format::Markdown => {
+                let text =
+                    markdown::report(&self.shown.outline, &self.shown.visible, &self.kept, &self.layout);
+                self.out.write_all(text.as_bytes())?;
+                if page.is_some_and(|page| page.next.is_some()) {
+                    writeln!(self.out, "\nOnly the first {} rows are shown.", self.written)?;
+                }
+                // The warning on standard error doesn't travel with the text.
+                if summary.contains_key("partial_view")
+                    || summary.get("left_out").is_some_and(|parts| parts[0].is_string())
+                {
+                    writeln!(self.out, "\nThese results are partial, because not all rows were read.")?;
+                }
             }
             Format::Json => {
                 if self.written == 0 {

@@ -179,8 +179,8 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         ("28 dead letters need a decision", "p", "dlq hold: 28 held"),
         ("12 messages keep failing", "d", "promote: 12 promoted"),
         ("12 sagas are stuck", "c", "reconcile: 10 of 10"),
-        ("COMPENSATION_FAILED", "c", "saga compensate: 1 compensated"),
-        ("COMPENSATION_FAILED", "c", "saga compensate: 1 compensated"),
+        ("COMPENSATION_FAILED", "c", "saga compensate: 1 done"),
+        ("COMPENSATION_FAILED", "c", "saga compensate: 1 done"),
         ("invariant findings are open", "a", "check: 1 acknowledged"),
         ("messages have waited", "a", "check: 1 acknowledged"),
     ];

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use whizbang::testing::Query;
 
 /// The other modules that each module may use, lowest layer first. Every module may use `error`.
-const MAY_KNOW: [(&str, &[&str]); 20] = [
+const MAY_KNOW: [(&str, &[&str]); 21] = [
     ("domain", &[]),
     ("error", &[]),
     ("input", &["domain"]),
@@ -23,6 +23,7 @@ const MAY_KNOW: [(&str, &[&str]); 20] = [
     ("checks", &["context", "domain", "settings", "store", "view"]),
     ("launch", &["context", "domain", "globals", "input", "settings", "store", "ui"]),
     ("fleet", &["context", "domain", "input", "launch", "settings", "ui", "view"]),
+    ("notify", &["context", "domain", "input", "launch", "settings", "store", "ui"]),
     ("demo", &["domain", "settings", "store"]),
     (
         "commands",
@@ -36,8 +37,8 @@ const MAY_KNOW: [(&str, &[&str]); 20] = [
     (
         "run",
         &[
-            "cli", "commands", "context", "domain", "fleet", "globals", "help", "launch", "settings", "ui",
-            "view",
+            "cli", "commands", "context", "domain", "fleet", "globals", "help", "launch", "notify",
+            "settings", "store", "ui", "view",
         ],
     ),
 ];
@@ -130,7 +131,8 @@ fn dependencies_point_one_way() {
             continue;
         };
         // A unit test may use modules that the code under test must not use.
-        let tests = source.code.find("#[cfg(test)]").unwrap_or(source.code.len());
+        let is_test = source.name.ends_with("/tests");
+        let tests = if is_test { 0 } else { source.code.find("#[cfg(test)]").unwrap_or(source.code.len()) };
         for named in named_modules(&source.code[..tests]) {
             if named != module && named != "error" && !allowed.contains(&named) {
                 wrong.push(format!("{} knows {named}", source.name));

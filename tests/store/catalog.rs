@@ -60,7 +60,8 @@ fn single_statements(text: &str) -> Vec<String> {
     if text.contains("$$") {
         return vec![text.to_owned()];
     }
-    let code: Vec<&str> = text.lines().filter_map(|line| line.split("--").next()).collect();
+    let code: Vec<&str> =
+        text.lines().filter_map(|line| line.split("-- ").next()).filter(|line| line.trim() != "--").collect();
     let statements = code.join("\n");
     let statements = statements.split(';').filter(|statement| !statement.trim().is_empty());
     statements.map(str::to_owned).collect()

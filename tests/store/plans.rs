@@ -77,8 +77,7 @@ fn first_page() -> PgArguments {
     arguments
 }
 
-/// Parameters of a filter that only asks for `least` attempts. The second to last is "must have failed" for work rows,
-/// or the generations for dead letters. The last holds whizbang's verdicts.
+/// Parameters of a filter that only asks for `least` attempts. The SQL of each filter describes them.
 fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
     let mut arguments = PgArguments::default();
     arguments.add(None::<Vec<i32>>).unwrap();
@@ -103,6 +102,10 @@ fn filter(least: Option<i32>, work_rows: bool) -> PgArguments {
         arguments.add(None::<Vec<String>>).unwrap();
     }
     arguments.add(None::<Vec<String>>).unwrap();
+    if !work_rows {
+        arguments.add(false).unwrap();
+        arguments.add(vec![3]).unwrap();
+    }
     arguments
 }
 

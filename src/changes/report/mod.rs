@@ -182,7 +182,7 @@ impl<'a> ItemReport<'a> {
 }
 
 fn made(operation: Uuid, tally: Tally) -> Conclusion {
-    Conclusion { status: status(tally), made: (tally.done > 0).then_some(operation), previewed: None }
+    Conclusion { made: (tally.done > 0).then_some(operation), ..status(tally).into() }
 }
 
 /// Adds to an output error whether the change was made.

@@ -6,12 +6,13 @@ use serde_json::json;
 
 use crate::checks::judge::Finding;
 use crate::context::Context;
-use crate::domain::check::{Measured, Range, State, Value, perfdata, plain};
+use crate::domain::alert::{Alert, Problem};
+use crate::domain::check::{Measured, Range, State, Unit, Value, perfdata, plain};
 use crate::domain::printed::Command;
 use crate::error::{Error, ExitStatus, Result};
 use crate::fleet::Fleet;
 use crate::ui::Console;
-use crate::view::{Column, Field, Format, Kind, Recorded, Rows, Shape, Summary};
+use crate::view::{Column, Field, Format, Kind, Recorded, Rows, Shape, Summary, markdown};
 
 /// Prints the findings and returns the exit code of the worst.
 pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Result<ExitStatus> {
@@ -19,6 +20,8 @@ pub(super) fn report(context: &mut Context<'_>, findings: Vec<Finding>) -> Resul
     if context.console.layout().format == Format::Table {
         let text = text(context.store.scope().several(), worst, findings);
         context.console.print(&text)?;
+    } else if context.console.layout().format == Format::Markdown {
+        context.console.print(&markdown_table(context.store.scope().several(), findings))?;
     } else {
         let summary = summary(worst, &findings);
         context.emit(&KIND, &findings, &summary)?;
@@ -32,11 +35,41 @@ pub(super) fn report_fleet(fleet: &mut Fleet<'_>, findings: Vec<Finding>) -> Res
     if layout.is_for_people() {
         let text = text(layout.several_services, worst, findings);
         fleet.console.print(&text)?;
+    } else if layout.format == Format::Markdown {
+        let table = markdown_table(layout.several_services, findings);
+        fleet.console.print(&table)?;
     } else {
         let report = Recorded::by_profile(&KIND, &findings, |finding| finding.profile.as_deref());
         fleet.emit_recorded(report, summary(worst, &findings))?;
     }
     Ok(status(worst))
+}
+
+/// What `--notify` posts: the unacknowledged problems, each with the first command to run.
+pub(super) fn alert(subject: String, several: bool, findings: &[Finding]) -> Alert {
+    let problems = findings.iter().filter(|finding| finding.counts_as() != State::Ok).map(|finding| {
+        let (text, first) = finding
+            .need
+            .as_ref()
+            .map_or((&finding.message, &finding.command), |need| (&need.text, &need.command));
+        let remedy =
+            finding.need.as_ref().and_then(|need| need.remedy.as_ref()).map(|remedy| format!(". {remedy}"));
+        let counts =
+            finding.measured.iter().filter(|one| one.unit == Unit::Count && one.state() != State::Ok);
+        Problem {
+            key: format!("{}{}", origin(finding, several, '/'), finding.name),
+            state: finding.state,
+            count: counts.filter_map(whole_number).sum(),
+            text: format!("{}{text}{}", origin(finding, several, ' '), remedy.unwrap_or_default()),
+            command: Some(
+                Command::new(first)
+                    .of(finding.service.as_str())
+                    .in_profile(finding.profile.as_deref())
+                    .line(),
+            ),
+        }
+    });
+    Alert { problems: problems.collect(), ..Alert::new("check", subject) }
 }
 
 pub(super) fn worst(findings: &[Finding]) -> State {
@@ -93,6 +126,21 @@ fn text(several: bool, worst: State, mut findings: Vec<Finding>) -> String {
     };
     let rest = if findings.len() > 1 { lines.concat() } else { String::new() };
     format!("WHIZBANG {}: {first} | {}\n{rest}", worst.name(), perfdata(&numbers))
+}
+
+fn markdown_table(several: bool, mut findings: Vec<Finding>) -> String {
+    findings.sort_by_key(|finding| Reverse((finding.counts_as(), finding.state)));
+    let row = |finding: &Finding| {
+        let acknowledged = if finding.acknowledged.is_some() { " (acknowledged)" } else { "" };
+        vec![
+            markdown::text(&format!("{}{}", origin(finding, several, ' '), finding.name)),
+            format!("{}{acknowledged}", finding.state.name()),
+            markdown::text(&finding.message),
+            if finding.state == State::Ok { String::new() } else { markdown::code(&command(finding)) },
+        ]
+    };
+    let table = markdown::table(&["Check", "State", "Result", "Command"], findings.iter().map(row));
+    format!("**{}**: {}\n\n{table}", worst(&findings).name(), tally(&findings))
 }
 
 /// A check's measurements, prefixed with the service if there are several services.

@@ -15,8 +15,9 @@ use crate::commands::depth;
 use crate::context::Context;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::check::State;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::time_input::parse_duration;
-use crate::error::{Error, ExitStatus, Result};
+use crate::error::{Error, Result};
 use crate::flags::at_least::at_least;
 use crate::fleet::{Answer, Fleet};
 use crate::store::Depth;
@@ -45,6 +46,9 @@ pub struct Check {
     /// State to report if the server is unreachable or the check times out
     #[arg(long, value_name = "STATE", default_value = "unknown", value_parser = ["unknown", "warning", "critical"])]
     unreachable: String,
+    /// Post to the webhook configured as `[notify.NAME]` when problems appear, get worse or clear
+    #[arg(long, value_name = "NAME", conflicts_with = "ack")]
+    pub notify: Option<String>,
     #[command(flatten)]
     acknowledge: acknowledge::Flags,
 }
@@ -64,8 +68,13 @@ impl Check {
         State::from_word(&self.unreachable).unwrap_or(State::Unknown)
     }
 
+    /// Tells this command from other `check` jobs that may post to the same webhook.
+    pub fn job(&self) -> String {
+        [&self.names, &self.warning, &self.critical].map(|words| words.join(",")).join(" ")
+    }
+
     /// Runs the checks or acknowledges one. The caller reports any error as UNKNOWN.
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         let acknowledged = self.acknowledge.name();
         if acknowledged.is_some() && !self.names.is_empty() {
             return Err(Error::usage("--ack can't be combined with other check names"));
@@ -78,13 +87,17 @@ impl Check {
             context.store.set_depth(Depth::Complete);
             let finding = self.findings(context, &probes, &overrides).await?.pop();
             let finding = finding.ok_or_else(|| Error::bug("the check returned no result"))?;
-            return Ok(ack_request.run(context, &finding).await?.status);
+            return ack_request.run(context, &finding).await;
         }
         let findings = self.conclusive_findings(context, &probes, &overrides).await?;
-        report::report(context, findings)
+        let mut services: Vec<&str> = findings.iter().map(|finding| finding.service.as_str()).collect();
+        services.dedup();
+        let subject = format!("{} on {}", services.join(", "), context.settings.target.database.value);
+        let alert = report::alert(subject, context.store.scope().several(), &findings);
+        Ok(Conclusion::from(report::report(context, findings)?).with_alert(alert))
     }
 
-    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
+    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
         if self.acknowledge.name().is_some() {
             return Err(fleet.needs_profile("check --ack"));
         }
@@ -107,7 +120,12 @@ impl Check {
             findings.push(Finding::of_failure(profile, error, report::state_of(error, self.unreachable())));
         }
         fleet.pass_on_remarks();
-        report::report_fleet(fleet, findings)
+        let alert = report::alert(
+            format!("fleet {}", fleet.name()),
+            fleet.console.layout().several_services,
+            &findings,
+        );
+        Ok(Conclusion::from(report::report_fleet(fleet, findings)?).with_alert(alert))
     }
 
     /// Counts everything, unless a part of a very large table already decides the result.

@@ -51,7 +51,7 @@ impl Export {
         let form = match context.console.layout().format {
             Format::Table | Format::Ndjson => Form::Ndjson,
             Format::Csv => Form::Csv,
-            Format::Json | Format::Ids => {
+            Format::Json | Format::Ids | Format::Markdown => {
                 return Err(
                     Error::usage("exports only support ndjson and csv").hint("use `-o ndjson` or `-o csv`")
                 );

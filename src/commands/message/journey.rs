@@ -144,7 +144,7 @@ async fn locate(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Start>> {
             }
             // Other services know only the event's id, not the id of a projection's work row.
             let message_id = trace.event_id().unwrap_or(trace.message_id);
-            let correlation = journey::correlation(tx, &trace).await?;
+            let correlation = Correlation::best(journey::correlations(tx, &trace).await?);
             let around = uuid_v7_millis(message_id).or_else(|| first_millis(&trace));
             let command = command!("message show {id}").of(tx.capabilities().service.as_str()).line();
             Ok(Some(Start { message_id, correlation, around, command }))

@@ -21,7 +21,7 @@ use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::flags::reason::ChangeFlags;
 use crate::store::service::incarnations;
 use crate::store::{Decoded, ReadTx};
-use crate::view::Cell;
+use crate::view::{Cell, Format, markdown};
 
 #[derive(Args, Clone, Debug)]
 pub struct Report {
@@ -41,7 +41,7 @@ impl Report {
 
     /// Prints a report for each message in Markdown, which trackers and chats understand.
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        if !context.console.layout().is_for_people() {
+        if !matches!(context.console.layout().format, Format::Table | Format::Markdown) {
             return Err(Error::usage("`message report` has no machine-readable output")
                 .hint(format!("in scripts, use {}", command!("message show ID --payload -o json"))));
         }
@@ -86,7 +86,7 @@ pub(super) async fn whole_error(tx: &mut ReadTx<'_>, newest: &Incarnation) -> Re
 }
 
 fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String {
-    let TracedMessage { service, trace, body, whole_error, .. } = found;
+    let TracedMessage { service, trace, body, whole_error, trace_url, .. } = found;
     let mut text = String::new();
     let mut fact = |name: &str, value: Option<String>| {
         if let Some(value) = value {
@@ -115,6 +115,8 @@ fn text(found: TracedMessage, payload: &Payload, redactor: &Redactor) -> String 
     }
     let dead = newest.and_then(|row| whole_error.or_else(|| row.letter.error_text.clone()));
     fact("error signature", dead.as_deref().and_then(signature).map(|signature| signature.to_string()));
+    // The link is not redacted, because a trace id looks like a secret.
+    text.extend(trace_url.map(|url| format!("- trace: <{url}>\n")));
     let redacted = |error: Option<&str>| error.map(|error| redactor.redact_text(error));
     block(&mut text, "Error", "", redacted(dead.as_deref()).as_deref());
     for row in &trace.work {
@@ -150,27 +152,6 @@ fn place(row: &WorkRow) -> String {
     )
 }
 
-/// Appends a code block with a title, unless the content is blank.
 fn block(text: &mut String, title: &str, language: &str, content: Option<&str>) {
-    let Some(content) = content.map(str::trim_end).filter(|content| !content.is_empty()) else { return };
-    // The fence must not occur in the content.
-    let mut fence = "```".to_owned();
-    while content.contains(&fence) {
-        fence.push('`');
-    }
-    let _ = write!(text, "\n**{title}**\n\n{fence}{language}\n{content}\n{fence}\n");
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_fence_in_the_content_does_not_end_the_block() {
-        let mut text = String::new();
-        block(&mut text, "Error", "", Some("a\n```\nb\n"));
-        assert_eq!(text, "\n**Error**\n\n````\na\n```\nb\n````\n");
-        block(&mut text, "Nothing", "", Some(" \n"));
-        assert!(!text.contains("Nothing"));
-    }
+    text.push_str(&markdown::block(title, language, content.unwrap_or_default()));
 }

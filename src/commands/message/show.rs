@@ -8,6 +8,7 @@ use crate::commands::looks::ViewedMessages;
 use crate::commands::other_ids;
 use crate::commands::payload::{Payload, PayloadFlags};
 use crate::context::Context;
+use crate::domain::correlation::Correlation;
 use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
@@ -18,7 +19,7 @@ use crate::flags::ids::{IdArgs, status_of_shown};
 use crate::store::ReadTx;
 use crate::store::service::bodies::StoredBody;
 use crate::store::service::messages::{self, FoundBody};
-use crate::store::service::{hindrances, streams};
+use crate::store::service::{hindrances, journey, streams};
 use crate::view::{Cell, Column, Field, InService, Kind, Rows, Shape, Summary, short_type};
 
 /// The most messages shown for one operation.
@@ -41,6 +42,7 @@ pub(super) struct TracedMessage {
     pub body: Option<FoundBody>,
     /// The full error of the newest dead letter. It is fetched only along with the body.
     pub whole_error: Option<String>,
+    pub trace_url: Option<String>,
     /// Reasons for waiting that the message's own rows do not show.
     held_up: Vec<String>,
 }
@@ -74,8 +76,9 @@ impl Show {
                 warnings.extend(notes.cloned());
                 next = found.trace.next_command(&found.service);
                 found.mark_seen(&mut seen);
-                let TracedMessage { service, trace, body, .. } = found;
-                let details = MessageDetails { trace, body, payload: payload.clone(), now: context.now() };
+                let TracedMessage { service, trace, body, trace_url, .. } = found;
+                let details =
+                    MessageDetails { trace, body, trace_url, payload: payload.clone(), now: context.now() };
                 rows.push(InService::new(service, details));
             }
         }
@@ -109,10 +112,17 @@ pub(super) async fn find(
     id: Uuid,
     with_body: bool,
 ) -> Result<(Vec<TracedMessage>, Vec<TracedMessage>)> {
+    let template = context.settings.trace_url.as_ref();
     let found = context
         .store
         .read_each(async |tx| {
             let trace = messages::trace(tx, id).await?;
+            let trace_url = match template.filter(|_| trace.found()) {
+                Some(template) => {
+                    Correlation::link(&template.value, &journey::correlations(tx, &trace).await?)
+                }
+                None => None,
+            };
             let body = if with_body { messages::body(tx, &trace).await? } else { None };
             let whole_error = match trace.dead.first().filter(|_| with_body) {
                 Some(newest) => whole_error(tx, newest).await?,
@@ -121,7 +131,7 @@ pub(super) async fn find(
             let service = tx.capabilities().service.clone();
             let held_up = held_up(tx, &trace, &service).await?;
             let dead_letter_home = tx.capabilities().dead_letter_home().to_owned();
-            Ok(TracedMessage { service, dead_letter_home, trace, body, whole_error, held_up })
+            Ok(TracedMessage { service, dead_letter_home, trace, body, whole_error, trace_url, held_up })
         })
         .await?;
     let (mut found, mut attempts): (Vec<TracedMessage>, Vec<TracedMessage>) =
@@ -188,6 +198,7 @@ pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uui
 pub struct MessageDetails {
     trace: MessageTrace,
     body: Option<FoundBody>,
+    trace_url: Option<String>,
     payload: Option<Payload>,
     now: Instant,
 }
@@ -270,6 +281,12 @@ pub static KIND: Kind<InService<MessageDetails>> = Kind {
             .lead()
             .labelled("What's next")
             .shows(|message| message.trace.next(message.now, &message.service).join("; ").into()),
+        Column::new(
+            "trace_url",
+            "link to its trace; null without `trace_url` in the profile, or without a trace id",
+        )
+        .labelled("Trace")
+        .shows(|message| message.trace_url.clone().into()),
         Column::nested("work_rows", "its work rows, including projection rows if it is an event", &WORK_ROWS)
             .shows(|message| Rows::of(WORK_ROWS, &message.trace.work).into()),
         Column::nested("timeline", "what happened and what is planned, oldest first", &TIMELINE)

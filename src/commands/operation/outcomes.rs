@@ -9,7 +9,6 @@ use crate::context::Context;
 use crate::domain::outcome::Fate;
 use crate::domain::printed::command;
 use crate::domain::signature::{ErrorSignature, signature};
-use crate::domain::tools::text::counted;
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::error::Result;
 use crate::store::record::bulk::Operation;
@@ -27,7 +26,7 @@ pub struct Group {
 }
 
 /// Up to this many messages that failed again are listed one by one.
-const FEW: usize = 5;
+pub const FEW: usize = 5;
 const ERROR_WIDTH: usize = 120;
 
 /// How many messages were handled, wait, and failed again, as a sentence.
@@ -69,6 +68,10 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
     context.store.aim_at(&operation.service)?;
     let all = context.store.read(async |tx| outcomes::of_operation(tx, id, None).await).await?;
     context.adopt_server_clock();
+    let result = match all.is_empty() {
+        true => "nothing to follow, because nothing was changed or all changes were undone".to_owned(),
+        false => sentence(&all),
+    };
     let mut fates: BTreeMap<Fate, i64> = BTreeMap::new();
     let mut groups: Vec<Group> = Vec::new();
     let each = each || context.console.layout().format == Format::Ids;
@@ -98,15 +101,10 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
         summary.insert(fate.name().replace('-', "_"), json!(fates.get(&fate).copied().unwrap_or(0)));
     }
     context.console.emit(&KIND, &groups, None, &summary)?;
-    let all: i64 = fates.values().sum();
-    let counts: Vec<String> =
-        Fate::ALL.iter().filter_map(|fate| Some(format!("{} {}", fates.get(fate)?, fate.label()))).collect();
-    let counts = if counts.is_empty() {
-        "nothing to follow, because nothing was changed or all changes were undone".to_owned()
-    } else {
-        counts.join(", ")
-    };
-    context.console.note(&format!("{} changed: {counts}", counted(all, "message", "messages")));
+    context.console.note(&result);
+    if let Some(first) = groups.iter().map(|group| &group.first).find(|first| first.fate.refailed()) {
+        context.next_step("see the first failure", &command!("message show {}", first.message_id));
+    }
     if fates.contains_key(&Fate::MaybeDeleted) {
         context.console.note(
             "some messages may have been deleted without being handled; the service deletes inbox rows that have no handler or aren't leased within its retention period",

@@ -55,18 +55,22 @@ impl Watch {
                 }
                 _ => String::new(),
             };
+            if !operation.is_open() && waiting == 0 {
+                outcomes::report(context, &operation, id, false).await?;
+                return Ok(if refailed == 0 { ExitStatus::Ok } else { ExitStatus::Partial });
+            }
             let seen = format!("{}{left}", outcomes::sentence(&became));
             if seen != last_printed {
                 context.console.note(&seen);
                 last_printed = seen;
             }
-            let again =
-                |one: &&ItemFate| one.fate.refailed() && known.insert((one.message_id, one.dead_letter_id));
-            let again: Vec<&ItemFate> = became.iter().filter(again).collect();
-            outcomes::print_refailed(context.console, id, &again);
-            if !operation.is_open() && waiting == 0 {
-                outcomes::report(context, &operation, id, false).await?;
-                return Ok(if refailed == 0 { ExitStatus::Ok } else { ExitStatus::Partial });
+            // The first failures are an early warning. The report at the end has them all, grouped by error.
+            if known.len() < outcomes::FEW {
+                let again = |one: &&ItemFate| {
+                    one.fate.refailed() && known.insert((one.message_id, one.dead_letter_id))
+                };
+                let again: Vec<&ItemFate> = became.iter().filter(again).collect();
+                outcomes::print_refailed(context.console, id, &again);
             }
             tokio::time::sleep(self.every).await;
         }

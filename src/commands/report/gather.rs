@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use super::incident::{Change, ErrorGroup, Gap, Incident, Largest, Part, Stuck, Task};
+use super::incident::{Change, ErrorGroup, Gap, Hold, Incident, Largest, Part, Stuck, Task};
+use super::summary::counted;
 use super::{Report, money};
 use crate::commands::audit::list::counts;
 use crate::commands::needs;
@@ -13,16 +14,20 @@ use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
 use crate::domain::filter::{DeadLetterFilter, MessageFilter};
 use crate::domain::order::TimeOrder;
-use crate::domain::printed::command;
+use crate::domain::printed::{Command, command};
 use crate::domain::redact::Redactor;
+use crate::domain::replay::held;
 use crate::domain::signature::{masked, normalized};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::bound::Bound;
 use crate::domain::tools::duration::exact;
+use crate::domain::tools::instant::Instant;
+use crate::domain::tools::time_input::parse_time;
 use crate::domain::tools::window::{Series, Window};
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::moment::bound;
 use crate::store::record::audit::{self, OperationFilter};
+use crate::store::record::checks;
 use crate::store::service::dead_letter_groups::{self, Details};
 use crate::store::service::incident::{self, Affected};
 use crate::store::service::streams::{self, BlockedFilter};
@@ -102,6 +107,7 @@ impl Report {
                 money: sums,
                 changes: reader.changes().await,
                 needs: reader.needs(&vitals),
+                on_hold: reader.on_hold(&vitals).await,
                 left_out: reader.gaps,
             });
         }
@@ -273,6 +279,50 @@ impl Reader<'_> {
             ticket: operation.ticket,
         });
         Some(changes.collect())
+    }
+
+    /// Lists held dead letters, parked messages and acknowledged checks.
+    async fn on_hold(&mut self, vitals: &Result<Vec<Vitals>>) -> Vec<Hold> {
+        let service = self.service;
+        let held = self
+            .read(Part::OnHold, "the held dead letters", async |tx| incident::held(tx, LISTED + 1).await)
+            .await;
+        let parked = self
+            .read(Part::OnHold, "the parked messages", async |tx| checks::parked(tx, LISTED + 1).await)
+            .await;
+        let (held, parked) = (held.unwrap_or_default(), parked.unwrap_or_default());
+        if held.len().max(parked.len()) > LISTED as usize {
+            self.left_out(Part::OnHold, format!("Showing the latest {LISTED} holds and parks."));
+        }
+        let held = held.iter().take(LISTED as usize).map(|(line, count)| {
+            let decision = held::decision(line);
+            Hold {
+                what: counted(*count, "held dead letter", "held dead letters"),
+                actor: decision.map(|(_, actor, _)| actor.to_owned()),
+                since: decision.and_then(|(since, ..)| parse_time(since, Instant::Infinity).ok()),
+                reason: decision.map_or(line.as_str(), |(.., reason)| reason).to_owned(),
+                command: command!("dlq list --status held-by-operator").of(service).line(),
+            }
+        });
+        let parked = parked.into_iter().take(LISTED as usize).map(|operation| Hold {
+            what: counted(operation.count, "parked message", "parked messages"),
+            actor: Some(operation.actor),
+            since: Some(operation.started_at),
+            reason: operation.reason,
+            command: command!("audit show {}", operation.operation_id).of(service).line(),
+        });
+        let own = vitals.iter().flatten().filter(|vitals| vitals.service == service);
+        let acknowledged = own.flat_map(|vitals| &vitals.findings).filter_map(|finding| {
+            let (by, terms) = finding.acknowledged.as_ref()?;
+            Some(Hold {
+                what: format!("Acknowledged until {}: {}", terms.until.rfc3339(), finding.message),
+                actor: Some(by.actor.clone()),
+                since: Some(terms.at),
+                reason: by.reason.clone(),
+                command: Command::new(&finding.command).of(service).line(),
+            })
+        });
+        held.chain(parked).chain(acknowledged).collect()
     }
 
     fn needs(&mut self, vitals: &Result<Vec<Vitals>>) -> Option<Vec<Task>> {

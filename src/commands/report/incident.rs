@@ -29,6 +29,7 @@ pub struct Incident {
     /// Oldest first.
     pub changes: Option<Vec<Change>>,
     pub needs: Option<Vec<Task>>,
+    pub on_hold: Vec<Hold>,
     pub left_out: Vec<Gap>,
 }
 
@@ -104,6 +105,24 @@ pub struct Task {
     pub command: String,
 }
 
+/// Work that somebody put off.
+pub struct Hold {
+    pub what: String,
+    pub actor: Option<String>,
+    pub since: Option<Instant>,
+    pub reason: String,
+    pub command: String,
+}
+
+impl Hold {
+    /// `3 held dead letters (maria: waiting for the fix)`.
+    pub fn sentence(&self) -> String {
+        let actor = self.actor.as_ref().map(|actor| format!("{actor}: ")).unwrap_or_default();
+        let reason = if self.reason.is_empty() { "no reason recorded" } else { &self.reason };
+        format!("{} ({actor}{reason})", self.what)
+    }
+}
+
 /// Something that the report lacks.
 pub struct Gap {
     pub part: Part,
@@ -123,6 +142,7 @@ pub enum Part {
     Money,
     Changes,
     Needs,
+    OnHold,
 }
 
 impl Part {
@@ -149,6 +169,9 @@ impl Incident {
         }
         for task in self.needs.iter_mut().flatten() {
             texts.extend([&mut task.text, &mut task.command]);
+        }
+        for hold in &mut self.on_hold {
+            texts.extend([&mut hold.what, &mut hold.reason].into_iter().chain(&mut hold.actor));
         }
         texts.extend(self.money.iter_mut().filter_map(|sum| sum.currency.as_mut()));
         texts.extend(self.left_out.iter_mut().map(|gap| &mut gap.why));

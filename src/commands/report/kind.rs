@@ -1,6 +1,6 @@
 //! The report in machine formats. It has the same numbers as the page.
 
-use super::incident::{Change, ErrorGroup, Gap, Incident, Sum, Task};
+use super::incident::{Change, ErrorGroup, Gap, Hold, Incident, Sum, Task};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::window::Series;
@@ -118,9 +118,20 @@ const NEEDS: &[Field<Task>] = &[
     Column::new("command", "the command to run first").shows(|row| row.command.clone().into()),
 ];
 
+const ON_HOLD: &[Field<Hold>] = &[
+    Column::new("what", "what is on hold").shows(|row| row.what.clone().into()),
+    Column::new("actor", "who put it on hold; null if unknown").shows(|row| row.actor.clone().into()),
+    Column::new("since", "when they did; null if unknown").shows(|row| row.since.into()),
+    Column::new("reason", "their reason").shows(|row| row.reason.clone().into()),
+    Column::new("command", "the command that shows it").shows(|row| row.command.clone().into()),
+];
+
 const LEFT_OUT: &[Field<Gap>] = &[
-    Column::new("part", "dead-letters, stuck-streams, backlog, errors, customers, money, changes or needs")
-        .shows(|row| row.part.name().into()),
+    Column::new(
+        "part",
+        "dead-letters, stuck-streams, backlog, errors, customers, money, changes, needs or on-hold",
+    )
+    .shows(|row| row.part.name().into()),
     Column::new("failed", "whether reading failed, which sets exit code 3").shows(|row| row.failed.into()),
     Column::new("why", "what is missing and how to get it").shows(|row| row.why.clone().into()),
 ];
@@ -169,6 +180,8 @@ pub static KIND: Kind<Incident> = Kind {
             .shows(|row| row.changes.as_ref().map(|changes| Rows::of(CHANGES, changes)).into()),
         Column::nested("needs", "what currently needs attention, as in `overview`", &NEEDS)
             .shows(|row| row.needs.as_ref().map(|needs| Rows::of(NEEDS, needs)).into()),
+        Column::nested("on_hold", "held dead letters, messages parked with whizbang, and acknowledged checks", &ON_HOLD)
+            .shows(|row| Rows::of(ON_HOLD, &row.on_hold).into()),
         Column::nested("left_out", "what is missing from the report", &LEFT_OUT)
             .shows(|row| Rows::of(LEFT_OUT, &row.left_out).into()),
     ],

@@ -8,6 +8,7 @@ mod gather;
 mod html;
 mod incident;
 mod kind;
+mod markdown;
 mod money;
 mod page;
 mod summary;
@@ -15,18 +16,21 @@ mod summary;
 pub use incident::Incident;
 pub use kind::KIND;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
 
 use crate::context::Context;
+use crate::domain::alert::{Alert, Problem};
+use crate::domain::check::State;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::Redactor;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{ExitStatus, Result};
 use crate::fleet::Fleet;
 use crate::ui::{Console, Destination};
-use crate::view::{Layout, Recorded, Summary};
+use crate::view::{Format, Layout, Recorded, Summary};
 use clock::Clock;
 use money::BodyPath;
 
@@ -38,7 +42,7 @@ pub struct Report {
     /// End of the incident [default: now]
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// Write the full report to a new HTML file
+    /// Write the full report to a new file: Markdown if it ends in .md, otherwise HTML
     #[arg(long, value_name = "FILE")]
     to: Option<PathBuf>,
     /// Overwrite the file if it exists
@@ -53,47 +57,56 @@ pub struct Report {
     /// Timeout for each scan; the report notes what was omitted [default: 2s]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     within: Option<Duration>,
+    /// Post a summary to the webhook configured as `[notify.NAME]`
+    #[arg(long, value_name = "NAME")]
+    pub notify: Option<String>,
 }
 
 impl Report {
-    pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         // Mistakes in the flags are found before the database does any work.
         context.console.layout().shown(&KIND)?;
         self.destination()?;
         let incidents = self.gather(context).await?;
-        if !is_summary(context.console.layout()) {
+        if is_rows(context.console.layout()) {
             context.emit(&KIND, &incidents, &Summary::new())?;
         }
         self.print(context.console, &incidents, &[])
     }
 
-    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<ExitStatus> {
+    pub fn run_fleet(self, fleet: &mut Fleet<'_>) -> Result<Conclusion> {
         self.destination()?;
         let answers = fleet.ask(async |context| self.gather(context).await);
         let incidents: Vec<Incident> = answers.into_iter().flat_map(|answer| answer.value).collect();
-        if !is_summary(fleet.console.layout()) {
+        if is_rows(fleet.console.layout()) {
             let report = Recorded::by_profile(&KIND, &incidents, |incident| incident.profile.as_deref());
             fleet.emit_recorded(report, Summary::new())?;
-        }
-        if incidents.is_empty() {
-            return Ok(ExitStatus::Ok);
         }
         let missing = fleet
             .failures()
             .map(|(profile, error)| format!("{profile} did not respond: {}", error.with_causes()));
         let missing: Vec<String> = missing.map(|text| Redactor::default().redact_text(&text)).collect();
+        if incidents.is_empty() {
+            return Ok(Conclusion::from(ExitStatus::Ok).with_alert(alert(&[], &missing)));
+        }
         self.print(fleet.console, &incidents, &missing)
     }
 
     /// Writes the page if `--to` asks for it, and prints the summary for people. `missing` names databases that failed.
-    fn print(&self, console: &mut Console, incidents: &[Incident], missing: &[String]) -> Result<ExitStatus> {
+    fn print(&self, console: &mut Console, incidents: &[Incident], missing: &[String]) -> Result<Conclusion> {
         let layout = console.layout();
         let clock = if layout.absolute && !layout.local { Clock::Utc } else { Clock::Local };
-        let short = is_summary(layout);
+        let (short, prints_markdown) = (is_summary(layout), layout.format == Format::Markdown);
         let width = layout.width.unwrap_or(usize::MAX);
         if let Some(mut file) = self.destination()? {
-            file.write(&page::page(incidents, missing, clock))?;
+            let extension = self.to.as_deref().and_then(Path::extension).unwrap_or_default();
+            let is_markdown = ["md", "markdown"].iter().any(|name| extension.eq_ignore_ascii_case(name));
+            let render = if is_markdown { markdown::document } else { page::page };
+            file.write(&render(incidents, missing, clock))?;
             file.finish()?;
+        }
+        if prints_markdown {
+            console.print(&markdown::document(incidents, missing, clock))?;
         }
         if short {
             let several = incidents.len() + missing.len() > 1;
@@ -118,12 +131,42 @@ impl Report {
             None if short => console.note("add --to incident.html for the full report with charts"),
             None => {}
         }
-        Ok(status)
+        Ok(Conclusion::from(status).with_alert(alert(incidents, missing)))
     }
 
     fn destination(&self) -> Result<Option<Destination>> {
         self.to.as_deref().map(|path| Destination::create(path, self.force)).transpose()
     }
+}
+
+/// The summary for `--notify`.
+fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
+    let names: Vec<String> = incidents.iter().map(Incident::name).collect();
+    let mut alert = Alert::new("report", names.join(", "));
+    let problem =
+        |state, text: String, command| Problem { key: text.clone(), state, count: 0, text, command };
+    alert.problems.extend(missing.iter().map(|why| problem(State::Unknown, why.clone(), None)));
+    for (incident, name) in incidents.iter().zip(&names) {
+        let about = |text: &str| if names.len() > 1 { format!("{name}: {text}") } else { text.to_owned() };
+        for task in incident.needs.iter().flatten() {
+            let state = State::from_word(task.state).unwrap_or(State::Unknown);
+            alert.problems.push(problem(state, about(&task.text), Some(task.command.clone())));
+        }
+        alert.problems.extend(incident.failures().map(|gap| problem(State::Unknown, about(&gap.why), None)));
+        alert
+            .notes
+            .extend(incident.on_hold.iter().map(|hold| about(&format!("On hold: {}", hold.sentence()))));
+        let figures = summary::figures(incident).map(|figure| format!("{}: {}", figure.label, figure.value));
+        alert.notes.push(about(&figures.join(". ")));
+        let tenants = incident.tenants.iter().flat_map(|tenants| &tenants.rows);
+        alert.tenants.extend(tenants.filter_map(|row| Some((row.tenant.clone()?, row.not_recovered))));
+    }
+    alert
+}
+
+/// Whether standard output gets the report's fields rather than a text for people.
+fn is_rows(layout: &Layout) -> bool {
+    !is_summary(layout) && layout.format != Format::Markdown
 }
 
 /// Whether standard output gets a few lines for people rather than all fields.

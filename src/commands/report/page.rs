@@ -3,7 +3,7 @@
 use super::chart::{Layer, chart};
 use super::clock::Clock;
 use super::html::{Html, Markup, html, prose};
-use super::incident::{Change, ErrorGroup, Incident, Largest, Part, Sum, Task};
+use super::incident::{Change, ErrorGroup, Hold, Incident, Largest, Part, Sum, Task};
 use super::summary::{self, Figure, UNKNOWN, counted};
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::duration::exact;
@@ -49,12 +49,13 @@ pub(super) fn page(incidents: &[Incident], missing: &[String], clock: Clock) -> 
 
 fn service(number: i64, incident: &Incident, clock: Clock) -> Html {
     let sections = [
+        ("left", "Needs attention", tasks(incident)),
+        ("held", "On hold", holds(incident, clock)),
+        ("done", "Actions taken", changes(incident, clock)),
         ("when", "Timeline", timeline(incident, clock)),
         ("errors", "Errors", errors(incident, clock)),
         ("customers", "Customers", customers(incident)),
         ("money", "Money", money(incident)),
-        ("done", "Actions taken", changes(incident, clock)),
-        ("left", "Needs attention", tasks(incident)),
     ];
     let links = sections.iter().map(|(id, title, _)| html!("<a href='#{}{}'>{}</a>", id, number, title));
     let bodies = sections.iter().map(|(id, title, body)| {
@@ -327,6 +328,25 @@ fn changes(incident: &Incident, clock: Clock) -> Html {
             row
         )),
         gaps(incident, Part::Changes),
+    )
+}
+
+fn holds(incident: &Incident, clock: Clock) -> Html {
+    let row = |hold: &Hold| {
+        html!(
+            "<li><div class='small'>{}</div><div><p><b>{}</b>{}</p>\
+             <blockquote dir='auto'>{}</blockquote><code class='command quiet'>{}</code></div></li>\n",
+            hold.since.map(|since| clock.short(since)).unwrap_or_default(),
+            hold.what,
+            hold.actor.as_ref().map(|actor| html!(" by <bdi>{}</bdi>", actor)),
+            hold.reason,
+            hold.command,
+        )
+    };
+    html!(
+        "{}{}",
+        list("steps", &incident.on_hold, summary::no_holds(incident), row),
+        gaps(incident, Part::OnHold)
     )
 }
 

@@ -50,6 +50,11 @@ pub(super) fn verdict(incident: &Incident) -> (&'static str, String) {
     }
 }
 
+/// What to say if nothing is known to be on hold.
+pub(super) fn no_holds(incident: &Incident) -> &'static str {
+    if incident.lacks(Part::OnHold) { "Nothing is known to be on hold." } else { "Nothing is on hold." }
+}
+
 pub(super) fn figures(incident: &Incident) -> [Figure; 6] {
     let figure = |label: &'static str, part: Part, count: Option<i64>, detail: Option<String>| {
         let more = if incident.lacks(part) { "+" } else { "" };
@@ -137,19 +142,29 @@ pub(super) fn amount(sum: &Sum) -> String {
 /// The summary for a terminal. If there are `several` services, the verdict names the one it is about.
 pub(super) fn text(incident: &Incident, clock: Clock, width: usize, several: bool) -> String {
     let mut lines = vec![format!("{}, {}", incident.name(), clock.window(&incident.window)), String::new()];
+    let about = if several { format!("{}: ", incident.name()) } else { String::new() };
+    lines.push(format!("{about}{}", verdict(incident).1));
+    for task in incident.needs.iter().flatten() {
+        lines.extend([format!("  {}", task.text), format!("      {}", task.command)]);
+    }
+    lines.extend((!incident.on_hold.is_empty()).then(|| "On hold:".to_owned()));
+    for hold in &incident.on_hold {
+        lines.extend(wrap(&hold.sentence(), width.saturating_sub(2)).iter().map(|line| format!("  {line}")));
+    }
+    lines.push(String::new());
     let figures = figures(incident).map(|Figure { label, value, detail }| {
         (label, if detail.is_empty() { value } else { format!("{value} ({detail})") })
     });
-    let gaps = incident.left_out.iter().filter(|gap| !gap.failed).map(|gap| ("Note", gap.why.clone()));
+    // A part that the schema lacks is noted once already, under another part that needs it.
+    let gaps = incident
+        .left_out
+        .iter()
+        .filter(|gap| !gap.failed && gap.part != Part::OnHold)
+        .map(|gap| ("Note", gap.why.clone()));
     for (mut label, value) in figures.into_iter().chain(facts(incident)).chain(gaps) {
         for line in wrap(&value, width.saturating_sub(23)) {
             lines.push(format!("  {:<21}{line}", std::mem::take(&mut label)));
         }
-    }
-    let about = if several { format!("{}: ", incident.name()) } else { String::new() };
-    lines.extend([String::new(), format!("{about}{}", verdict(incident).1)]);
-    for task in incident.needs.iter().flatten() {
-        lines.extend([format!("  {}", task.text), format!("      {}", task.command)]);
     }
     lines.iter().map(|line| escape_terminal(line).into_owned() + "\n").collect()
 }

@@ -10,6 +10,7 @@ use super::steps::Steps;
 use crate::commands::child_process;
 use crate::commands::running_alone::AloneFlags;
 use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::Runbook;
 use crate::domain::shell::quote_argument;
@@ -31,6 +32,9 @@ pub struct RunbookArgs {
     /// Validate the file and list its steps without running them
     #[arg(long, conflicts_with_all = ["dry_run", "yes"])]
     check: bool,
+    /// Post to the webhook configured as `[notify.NAME]` when a step starts to fail, and when it succeeds again
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["check", "dry_run"])]
+    pub notify: Option<String>,
     #[command(flatten)]
     alone: AloneFlags,
     /// Reason for the changes, for the audit log [default: from the file] [env: WHIZBANG_REASON]
@@ -87,12 +91,12 @@ impl RunbookArgs {
         Ok(Some(ExitStatus::Ok))
     }
 
-    fn file(&self) -> &Path {
+    pub fn file(&self) -> &Path {
         self.file.as_deref().unwrap_or(Path::new(""))
     }
 
     /// Validates the steps against the command definitions in `program`, and runs them.
-    pub async fn run(self, context: &mut Context<'_>, program: clap::Command) -> Result<ExitStatus> {
+    pub async fn run(self, context: &mut Context<'_>, program: clap::Command) -> Result<Conclusion> {
         let book = file::read(self.file(), program)?;
         if context.globals.connection.all_schemas || context.globals.connection.schemas.len() > 1 {
             return Err(
@@ -101,7 +105,7 @@ impl RunbookArgs {
         }
         let book = self.with_reason_and_ticket(book, context)?;
         let Some(_lock) = self.alone.lock(context, &[format!("runbook:{}", book.name)]).await? else {
-            return Ok(ExitStatus::Ok);
+            return Ok(ExitStatus::Ok.into());
         };
         let redactor = context.settings.redactor();
         Steps { book: &book, dry_run: self.dry_run, yes: self.yes || book.yes, redactor }.run(context).await

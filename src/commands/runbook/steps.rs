@@ -10,10 +10,15 @@ use super::args::launcher;
 use super::process::Launcher;
 use super::report::{KIND, Line};
 use crate::context::Context;
+use crate::domain::alert::{Alert, Problem};
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
+use crate::domain::check::State;
+use crate::domain::conclusion::Conclusion;
+use crate::domain::printed::Command;
 use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{Runbook, Step, StepOutput, StepResult, exit_of, worst};
+use crate::domain::shell::quote_argument;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::Request;
 use crate::view::Summary;
@@ -31,7 +36,7 @@ pub struct Steps<'b> {
 }
 
 impl Steps<'_> {
-    pub async fn run(&self, context: &mut Context<'_>) -> Result<ExitStatus> {
+    pub async fn run(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let changes = self.book.steps.iter().any(|step| step.access.changes);
         let request = match changes && !self.dry_run {
             true => Some(self.request(context)?),
@@ -66,7 +71,39 @@ impl Steps<'_> {
             exit,
         )?;
         recorded?;
-        Ok(exit)
+        Ok(Conclusion::from(exit).with_alert(self.alert(context, &lines)))
+    }
+
+    /// What `--notify` posts: the step that failed, with its command.
+    fn alert(&self, context: &Context<'_>, lines: &[Line]) -> Alert {
+        let failed = self.book.steps.iter().zip(lines).filter(|(_, line)| line.result == StepResult::Failed);
+        let problems = failed.map(|(step, line)| {
+            let exit =
+                line.ran.as_ref().map(|ran| format!(" with exit code {}", ran.exit)).unwrap_or_default();
+            // The message of any other step is its output, which may contain a payload.
+            let why =
+                line.message.as_deref().filter(|why| line.ran.is_none() || [SKIPPED, FOUND].contains(why));
+            let words: Vec<String> =
+                redact_argv(&step.run, &self.redactor).iter().map(|word| quote_argument(word)).collect();
+            Problem {
+                key: line.name.clone(),
+                state: State::Critical,
+                count: line
+                    .ran
+                    .as_ref()
+                    .and_then(|ran| ran.rows)
+                    .and_then(|rows| rows.try_into().ok())
+                    .unwrap_or_default(),
+                text: format!(
+                    "Step `{}` failed{exit}. {}",
+                    line.name,
+                    why.unwrap_or("Run its command to see why:")
+                ),
+                command: Some(Command::new(words.join(" ")).line()),
+            }
+        });
+        let subject = format!("{} on {}", self.book.name, context.settings.target.database.value);
+        Alert { problems: problems.collect(), ..Alert::new("runbook", subject) }
     }
 
     fn request(&self, context: &Context<'_>) -> Result<Request> {

@@ -47,11 +47,9 @@ impl Watch {
         match context.console.layout().format {
             Format::Table => self.live(context).await,
             Format::Ndjson => self.stream(context).await,
-            Format::Json | Format::Csv | Format::Ids if self.samples.is_some() => self.report(context).await,
-            Format::Json | Format::Csv | Format::Ids => {
-                Err(Error::usage("this output format needs a fixed number of samples")
-                    .hint("pass `--samples N`, or use `-o ndjson` for one line per sample"))
-            }
+            _ if self.samples.is_some() => self.report(context).await,
+            _ => Err(Error::usage("this output format needs a fixed number of samples")
+                .hint("pass `--samples N`, or use `-o ndjson` for one line per sample")),
         }
     }
 

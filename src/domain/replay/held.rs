@@ -11,6 +11,8 @@ pub struct Holder {
     pub sentence: String,
     /// The message was only promoted out of the way, to be replayed with others once the cause is fixed.
     pub promoted: bool,
+    /// `dlq import` holds everything by default, so nobody has decided against this message.
+    pub imported: bool,
 }
 
 /// Reads the holder from the notes. A reservation by an operation does not count, because it ends by itself.
@@ -23,12 +25,26 @@ pub fn held(notes: &str) -> Option<Holder> {
             || "it is held by an operator".to_owned(),
             |note| format!("it is held by an operator: {note}"),
         );
-        return Some(Holder { sentence, promoted: false });
+        return Some(Holder {
+            sentence,
+            promoted: false,
+            imported: note.is_some_and(|note| note.contains(": import: ")),
+        });
     };
     let (mark, what) = kept(last)?;
-    let (who, why) = last.split_once(mark)?;
+    let (since, who, why) = decision(last)?;
+    Some(Holder {
+        sentence: format!("{who} {what} {since}: {why}"),
+        promoted: mark == KEPT[1].0,
+        imported: false,
+    })
+}
+
+/// Splits a line that holds a dead letter into its time, actor and reason.
+pub fn decision(line: &str) -> Option<(&str, &str, &str)> {
+    let (who, why) = KEPT.into_iter().find_map(|(mark, _)| line.split_once(mark))?;
     let (since, who) = who.split_once(' ')?;
-    Some(Holder { sentence: format!("{who} {what} {since}: {why}"), promoted: mark == KEPT[1].0 })
+    Some((since, who, why))
 }
 
 #[cfg(test)]
@@ -40,7 +56,9 @@ mod tests {
         let notes = "2026-12-01T08:00:00Z bob: hold: old\n2026-12-02T08:00:00Z ann@ops: hold: wait: the fix is not out [INC-7]\n\
                      2026-12-03T08:00:00Z bob: seen";
         let sentence = "ann@ops has held it since 2026-12-02T08:00:00Z: wait: the fix is not out [INC-7]";
-        let holder = |sentence: &str, promoted| Some(Holder { sentence: sentence.to_owned(), promoted });
+        let holder = |sentence: &str, promoted| {
+            Some(Holder { sentence: sentence.to_owned(), promoted, imported: false })
+        };
         assert_eq!(held(notes), holder(sentence, false));
         assert_eq!(held(&format!("{notes}\n2026-12-04T08:00:00Z bob: reserved for operation 1: r")), None);
         assert_eq!(

@@ -326,7 +326,8 @@ fn former_delay(details: &Details, rules: Rules) -> Option<String> {
 /// Warnings to show before the replay.
 pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<String> {
     let details = &facts.details;
-    let mut sentences: Vec<String> = details.held.iter().map(|keeper| keeper.sentence.clone()).collect();
+    let deliberate_hold = details.held.iter().filter(|keeper| !keeper.imported);
+    let mut sentences: Vec<String> = deliberate_hold.map(|keeper| keeper.sentence.clone()).collect();
     if restoration.inferred.contains(&"is_event") {
         let kind = if facts.habits.is_event == Some(true) { "an event" } else { "a command" };
         sentences.push(format!("assuming that it is {kind}, like other messages of its type"));

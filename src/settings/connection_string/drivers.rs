@@ -8,6 +8,8 @@ pub(super) enum DriverParameter {
     Parameter(&'static str, String),
     /// A driver setting that affects neither the target nor the security of the connection.
     Nothing,
+    /// A setting that can't be honoured, with the reason.
+    Unsupported(&'static str),
 }
 
 /// The drivers' aliases for each libpq parameter.
@@ -34,19 +36,22 @@ const NAMES: &[(&[&str], &str)] = &[
     (&["requireauth"], "require_auth"),
     (&["targetsessionattributes", "targetservertype"], "target_session_attrs"),
     (&["loadbalancehosts"], "load_balance_hosts"),
+    (&["searchpath", "currentschema"], "search_path"),
 ];
 
-/// Ignored parameters. The service's schema is detected regardless of the search path.
 const IGNORED: &[&str] = &[
+    "adaptivefetch",
     "arraynullabilitymode",
+    "assumeminserverversion",
     "autoprepareminusages",
+    "autosave",
     "binarytransfer",
     "cancellationtimeout",
+    "cancelsignaltimeout",
     "commandtimeout",
     "connectionidlelifetime",
     "connectionlifetime",
     "connectionpruninginterval",
-    "currentschema",
     "defaultrowfetchsize",
     "efadmindatabase",
     "eftemplatedatabase",
@@ -55,12 +60,15 @@ const IGNORED: &[&str] = &[
     "hostrecheckseconds",
     "includeerrordetail",
     "includeerrordetails",
+    "includefailedbatchedcommand",
     "includerealm",
     "internalcommandtimeout",
     "keepalive",
     "kerberosservicename",
     "loadtablecomposites",
+    "loggerlevel",
     "logparameters",
+    "logservererrordetail",
     "maxautoprepare",
     "maximumpoolsize",
     "maxpoolsize",
@@ -70,10 +78,12 @@ const IGNORED: &[&str] = &[
     "noresetonclose",
     "persistsecurityinfo",
     "pooling",
+    "preferquerymode",
+    "preparedstatementcachequeries",
+    "preparedstatementcachesizemib",
     "preparethreshold",
     "readbuffersize",
     "rewritebatchedinserts",
-    "searchpath",
     "servercompatibilitymode",
     "socketreceivebuffersize",
     "socketsendbuffersize",
@@ -82,6 +92,7 @@ const IGNORED: &[&str] = &[
     "tcpkeepalive",
     "tcpkeepaliveinterval",
     "tcpkeepalivetime",
+    "tcpnodelay",
     "timezone",
     // In Npgsql this turns off verification, so ignoring it never weakens the connection.
     "trustservercertificate",
@@ -96,10 +107,14 @@ pub(super) fn meaning(name: &str, value: &str) -> Option<DriverParameter> {
         ("integratedsecurity" | "checkcertificaterevocation", "false") => {
             return Some(DriverParameter::Nothing);
         }
-        // This check needs a certificate revocation list.
-        ("checkcertificaterevocation", _) => {
-            return Some(DriverParameter::Parameter("sslcrl", value.to_owned()));
+        ("integratedsecurity", _) => {
+            return Some(DriverParameter::Unsupported("log in with a password or a token"));
         }
+        ("checkcertificaterevocation", _) => {
+            return Some(DriverParameter::Unsupported("remove it; revocation lists are not checked"));
+        }
+        // This JDBC factory verifies against the system's authorities, as we do without a root certificate.
+        ("sslfactory", "org.postgresql.ssl.defaultjavasslfactory") => return Some(DriverParameter::Nothing),
         _ => {}
     }
     if IGNORED.contains(&name.as_str()) {
@@ -118,6 +133,7 @@ fn word(parameter: &str, value: &str) -> String {
         ("target_session_attrs", "master") => "primary",
         ("target_session_attrs", "slave" | "secondary") => "standby",
         ("target_session_attrs", "preferslave" | "prefersecondary" | "preferstandby") => "prefer-standby",
+        ("target_session_attrs", "preferprimary") => "prefer-primary",
         ("target_session_attrs", "readwrite") => "read-write",
         ("target_session_attrs", "readonly") => "read-only",
         ("load_balance_hosts", "true") => "random",

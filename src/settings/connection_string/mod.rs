@@ -1,7 +1,6 @@
 //! Parses a pasted connection string: a URL, or `key=value` pairs in libpq or .NET syntax.
 //!
-//! Errors quote only the names of known parameters. If a password breaks the syntax, any other part of the string may
-//! be a piece of it.
+//! Errors quote only the names of parameters. If a password breaks the syntax, the text after it may be a piece of it.
 
 mod drivers;
 mod pairs;
@@ -24,13 +23,15 @@ pub(super) struct ConnectionString {
     parameters: BTreeMap<String, Secret>,
     /// The separator between parameters.
     separator: &'static str,
+    /// Whether it is in Npgsql's or JDBC's syntax, where verification needs no root certificate.
+    pub of_driver: bool,
 }
 
 impl ConnectionString {
     /// Reads a string in any of its forms. `origin` is for messages.
     pub fn parse(text: &str, origin: &Origin) -> Result<Self> {
         let text = unwrapped(text);
-        let parameters = Parameters { origin, found: BTreeMap::new() };
+        let parameters = Parameters { origin, found: BTreeMap::new(), of_driver: false };
         if let Some(rest) = text.strip_prefix("jdbc:postgresql://") {
             return url::read_jdbc(rest, parameters);
         }
@@ -48,6 +49,14 @@ impl ConnectionString {
         self.parameters.get(name).map(Secret::reveal).filter(|value| !value.is_empty())
     }
 
+    /// Logs in as another user, without the password of the one that the string names.
+    pub fn set_user(&mut self, user: &str) {
+        if self.get("user").is_some_and(|named| named != user) {
+            self.parameters.remove("password");
+        }
+        self.parameters.insert("user".to_owned(), Secret::new(user));
+    }
+
     pub fn names(&self) -> impl Iterator<Item = &str> {
         self.parameters.keys().map(String::as_str)
     }
@@ -60,7 +69,7 @@ impl ConnectionString {
     /// Builds a connection string from a section of the service file.
     pub fn of_lines(lines: impl IntoIterator<Item = (String, String)>) -> Self {
         let parameters = lines.into_iter().map(|(name, value)| (name, Secret::new(value))).collect();
-        Self { parameters, separator: "` and `" }
+        Self { parameters, separator: "` and `", of_driver: false }
     }
 }
 
@@ -80,6 +89,7 @@ fn unwrapped(text: &str) -> &str {
 struct Parameters<'a> {
     origin: &'a Origin,
     found: BTreeMap<String, Secret>,
+    of_driver: bool,
 }
 
 impl Parameters<'_> {
@@ -93,11 +103,16 @@ impl Parameters<'_> {
 
     /// Finishes parsing. Without an explicit mode, `ssl=true` selects `mode_of_ssl`.
     fn done(mut self, mode_of_ssl: &str, separator: &'static str) -> ConnectionString {
-        if self.found.get("ssl").is_some_and(|ssl| ssl.reveal() == "true") {
-            self.found.remove("ssl");
-            self.found.entry("sslmode".to_owned()).or_insert_with(|| Secret::new(mode_of_ssl));
+        match self.found.get("ssl").map(Secret::reveal) {
+            Some("true") => {
+                self.found.remove("ssl");
+                self.found.entry("sslmode".to_owned()).or_insert_with(|| Secret::new(mode_of_ssl));
+            }
+            // The drivers still prefer TLS in this case, which is our default too.
+            Some("false") if self.of_driver => drop(self.found.remove("ssl")),
+            _ => {}
         }
-        ConnectionString { parameters: self.found, separator }
+        ConnectionString { parameters: self.found, separator, of_driver: self.of_driver }
     }
 
     fn invalid(&self, what: &str) -> Error {

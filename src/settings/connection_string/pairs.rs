@@ -9,15 +9,45 @@ use crate::settings::parameters;
 const WITH_SPACES: [&str; 7] =
     ["password", "options", "application_name", "passfile", "sslrootcert", "sslcert", "sslkey"];
 
+/// Names that may contain spaces, unless they look like further libpq parameters.
+const NAMES_WITH_SPACES: [&str; 3] = ["dbname", "user", "search_path"];
+
 struct Fault {
-    what: &'static str,
+    what: String,
     /// The known parameter that precedes the error.
     behind: Option<String>,
+    /// The hint, if the cause isn't a missing quote.
+    remedy: Option<&'static str>,
+}
+
+impl Fault {
+    fn syntax(what: &str, behind: Option<String>) -> Self {
+        Self { what: what.to_owned(), behind, remedy: None }
+    }
+
+    /// Names the parameter, unless it may be the rest of a password that lacks its quotes.
+    fn unknown(name: &str, behind: Option<String>) -> Self {
+        let is_password = |name: &str| {
+            matches!(
+                drivers::meaning(name, ""),
+                Some(DriverParameter::Parameter("password" | "sslpassword", _))
+            )
+        };
+        let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_');
+        match is_plain && !behind.as_deref().is_some_and(is_password) {
+            true => Self {
+                what: format!("an unknown parameter `{name}`"),
+                behind: None,
+                remedy: Some("remove it, or check its spelling"),
+            },
+            false => Self::syntax("an unknown parameter", behind),
+        }
+    }
 }
 
 pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString> {
-    let (fault, remedy) = match (parse_dotnet(text), parse_libpq(text)) {
-        (Ok(pairs), _) => return collect(pairs, found, ";"),
+    let (fault, quoting) = match (parse_dotnet(text), parse_libpq(text)) {
+        (Ok(pairs), _) => return collect(pairs, Parameters { of_driver: text.contains(';'), ..found }, ";"),
         (_, Ok(pairs)) => return collect(pairs, found, " "),
         (Err(fault), Err(_)) if text.contains(';') => {
             (fault, "use double quotes around a value that contains `;`, as in Password=\"..\"")
@@ -26,9 +56,9 @@ pub(super) fn read(text: &str, found: Parameters<'_>) -> Result<ConnectionString
             (fault, "use single quotes around a value that contains spaces, as in password='..'")
         }
     };
-    let Fault { what, behind } = fault;
+    let Fault { what, behind, remedy } = fault;
     let place = behind.map(|name| format!(" after `{name}`")).unwrap_or_default();
-    Err(found.invalid(&format!("has {what}{place}")).hint(remedy))
+    Err(found.invalid(&format!("has {what}{place}")).hint(remedy.unwrap_or(quoting)))
 }
 
 fn collect(
@@ -53,21 +83,28 @@ fn parse_dotnet(text: &str) -> Result<Vec<(String, String)>, Fault> {
         if rest.is_empty() {
             break;
         }
-        let fault = |what| Fault { what, behind: behind.clone() };
+        let fault = |what| Fault::syntax(what, behind.clone());
         let named = rest.split_once('=').filter(|(name, _)| !name.contains(';'));
         let (name, after) = named.ok_or_else(|| fault("a part without `=`"))?;
         let name = name.trim();
         let (value, quoted, after) = dotnet_value(after).ok_or_else(|| fault("an unclosed quote"))?;
         match drivers::meaning(name, &value) {
             Some(DriverParameter::Parameter(parameter, value)) => {
-                let may_have_spaces = quoted || (text.contains(';') && WITH_SPACES.contains(&parameter));
+                let is_name = NAMES_WITH_SPACES.contains(&parameter) && !value.contains('=');
+                let is_list = parameter == "host" && value.split(',').all(|host| !host.trim().contains(' '));
+                let is_text = WITH_SPACES.contains(&parameter);
+                let may_have_spaces = quoted || (text.contains(';') && (is_name || is_list || is_text));
                 if !may_have_spaces && value.contains(char::is_whitespace) {
                     return Err(fault("a value with a space"));
                 }
                 pairs.push((parameter.to_owned(), value));
             }
             Some(DriverParameter::Nothing) => {}
-            None => return Err(fault("an unknown parameter")),
+            Some(DriverParameter::Unsupported(remedy)) => {
+                let what = format!("an unsupported parameter `{name}`");
+                return Err(Fault { what, behind: None, remedy: Some(remedy) });
+            }
+            None => return Err(Fault::unknown(name, behind)),
         }
         behind = Some(name.to_owned());
         rest = after;
@@ -106,9 +143,12 @@ fn split_ports(pairs: &mut Vec<(String, String)>) {
     let given =
         pairs.iter().find(|(name, _)| name == "port").map(|(_, port)| port.clone()).unwrap_or_default();
     let Some((_, hosts)) = pairs.iter_mut().find(|(name, _)| name == "host") else { return };
-    let split = |host: &str| match host.split_once(':') {
-        Some((name, port)) if !port.contains(':') => (name.to_owned(), port.to_owned()),
-        _ => (host.to_owned(), given.clone()),
+    let split = |host: &str| {
+        let (name, port) = match host.strip_prefix('[').and_then(|rest| rest.split_once(']')) {
+            Some((address, rest)) => (address, rest.strip_prefix(':').unwrap_or(rest)),
+            None => host.split_once(':').filter(|(_, port)| !port.contains(':')).unwrap_or((host, "")),
+        };
+        (name.to_owned(), if port.is_empty() { given.clone() } else { port.to_owned() })
     };
     let (names, ports): (Vec<_>, Vec<_>) = hosts.split(',').map(|host| split(host.trim())).unzip();
     *hosts = names.join(",");
@@ -123,14 +163,15 @@ fn parse_libpq(text: &str) -> Result<Vec<(String, String)>, Fault> {
     let mut pairs: Vec<(String, String)> = Vec::new();
     let mut rest = text.trim_start();
     while !rest.is_empty() {
-        let fault = |what| Fault { what, behind: pairs.last().map(|(name, _)| name.clone()) };
+        let behind = pairs.last().map(|(name, _)| name.clone());
+        let fault = |what| Fault::syntax(what, behind.clone());
         let (name, after) = rest.split_once('=').ok_or_else(|| fault("a part without `=`"))?;
         let name = name.trim_end();
         if name.contains(char::is_whitespace) {
             return Err(fault("a part without `=`"));
         }
         if parameters::find(name).is_none() {
-            return Err(fault("an unknown parameter"));
+            return Err(Fault::unknown(name, behind));
         }
         let (value, after) = value_of_libpq(after.trim_start()).ok_or_else(|| fault("an unclosed quote"))?;
         pairs.push((name.to_owned(), value));

@@ -21,11 +21,12 @@ pub(super) fn read(text: &str, mut found: Parameters<'_>) -> Result<ConnectionSt
 /// Reads what follows `jdbc:postgresql://`. Its parameters have names of their own, and a `+` in them is a space.
 pub(super) fn read_jdbc(text: &str, mut found: Parameters<'_>) -> Result<ConnectionString> {
     let (place, query) = text.split_once('?').unwrap_or((text, ""));
+    found.of_driver = true;
     for (name, value) in pairs(&format!("{place}?{}", query.replace('+', "%20")), &found)? {
         match drivers::meaning(&name, &value) {
             Some(DriverParameter::Parameter(name, value)) => found.add(name, value)?,
             Some(DriverParameter::Nothing) => {}
-            None => found.add(&name, value)?,
+            Some(DriverParameter::Unsupported(_)) | None => found.add(&name, value)?,
         }
     }
     Ok(found.done("verify-full", "&"))

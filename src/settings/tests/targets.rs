@@ -41,8 +41,12 @@ fn a_wrong_url_is_refused_and_no_part_of_it_is_shown() {
         ("host=db password='s3cret", "an unclosed quote"),
         ("Host=db;Password=my;s3cret;Username=ann", "a part without `=` after `Password`"),
         ("Host=db;Password=my;s3cret=1;Username=ann", "an unknown parameter after `Password`"),
-        ("Host=db;Password=s3cret;Integrated Security=true", "an unknown parameter after `Password`"),
-        ("Host=db;Password=s3cret;Check Certificate Revocation=true", "sslcrl from --database-url is not"),
+        ("Host=db;Password=s3cret;Integrated Security=true", "unsupported parameter `Integrated Security`"),
+        ("Host=db;Pool Size=3;Password=s3cret", "an unknown parameter `Pool Size`"),
+        (
+            "Host=db;Password=s3cret;Check Certificate Revocation=true",
+            "unsupported parameter `Check Certificate Revocation`",
+        ),
         ("postgres://ann:s3cret@db:port/x", "not a number from 1 to 65535"),
         ("postgres://ann:s3cret@db:0/x", "not a number from 1 to 65535"),
         ("postgres://ann:s3cret@db:65536/x", "not a number from 1 to 65535"),
@@ -220,12 +224,6 @@ fn a_string_is_read_in_the_form_in_which_it_was_copied() {
         let found = resolved(string, &homeless()).target.server.password.unwrap();
         assert_eq!(found.value.reveal(), password, "{string}");
     }
-    // In JDBC, `ssl=true` verifies the server.
-    let message = refused(&with_url("jdbc:postgresql://db/x?ssl=true"), &homeless());
-    assert!(
-        message.contains("sslmode verify-full") && message.contains("needs a root certificate"),
-        "{message}"
-    );
     let mode = |string: &str| resolved(string, &homeless()).target.sslmode.value.name();
     assert_eq!(mode("Host=db;SSL Mode=Require;Trust Server Certificate=true"), "require");
     assert_eq!(mode("jdbc:postgresql://db/x?ssl=true&sslmode=require"), "require");
@@ -320,4 +318,37 @@ fn no_text_of_the_settings_holds_the_password() {
     let password = settings.describe().into_iter().find(|row| row.key == "password").unwrap();
     assert_eq!(password.value.as_deref(), Some("***"));
     assert_eq!(password.origin.as_deref(), Some("--database-url"));
+}
+
+#[test]
+fn strings_that_the_drivers_accept_are_accepted() {
+    for (string, expected) in [
+        ("Host=db;Username=ann;Include Failed Batched Command=true", "ann@db:5432/ann any prefer"),
+        (
+            "Host=[::1]:5433, [::2];Port=6;Username=On Call;Database=my shop",
+            "On Call@[::1]:5433,[::2]:6/my shop any prefer",
+        ),
+        ("Host=db;Username=ann;SSL Mode=VerifyFull", "ann@db:5432/ann any verify-full system"),
+        (
+            "Host=a,b;Username=ann;Target Session Attributes=prefer-primary",
+            "ann@a:5432,b:5432/ann prefer-primary prefer",
+        ),
+        (
+            "jdbc:postgresql://db/x?user=ann&ssl=false&targetServerType=preferPrimary",
+            "ann@db:5432/x prefer-primary prefer",
+        ),
+        ("jdbc:postgresql://db/x?user=ann&ssl=true", "ann@db:5432/x any verify-full system"),
+    ] {
+        let target = resolved(string, &homeless()).target;
+        let roots =
+            target.root_certificates.as_ref().map(|roots| format!(" {}", roots.value)).unwrap_or_default();
+        assert_eq!(format!("{target} {} {}{roots}", target.wanted.value, target.sslmode.value), expected);
+    }
+    let target = resolved("Host=db;Username=ann;Search Path=Orders, public,\"My Shop\"", &homeless()).target;
+    assert_eq!(target.search_path, ["orders", "public", "My Shop"]);
+    // libpq still needs a root certificate.
+    assert!(
+        refused(&with_url("host=db user=ann sslmode=verify-full"), &homeless())
+            .contains("needs a root certificate")
+    );
 }

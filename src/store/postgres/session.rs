@@ -63,9 +63,15 @@ pub(in crate::store) type Fit = fn(&str, &Capabilities, Option<Cut>) -> String;
 pub(in crate::store) struct Probe {
     /// Returns [`TransactionStart`], followed by the rows that `choose` reads.
     pub question: Query,
-    /// Picks the capabilities of the named service, or else of the only one.
-    pub choose: fn(&[PgRow], Option<&str>) -> Result<Capabilities, sqlx::Error>,
+    pub choose: fn(&[PgRow], Wanted<'_>) -> Result<Capabilities, sqlx::Error>,
     pub fit: Fit,
+}
+
+/// Which service to use: the named one, or else the first in the search path, or else the only one.
+#[derive(Clone, Copy, Default)]
+pub(in crate::store) struct Wanted<'w> {
+    pub schema: Option<&'w str>,
+    pub search_path: &'w [String],
 }
 
 /// The connection to one database, opened at the first use.
@@ -135,6 +141,12 @@ impl Store {
             progress: self.progress.another(),
             ..Self::asking(self.target().clone(), self.limits, scope, self.probe)
         }
+    }
+
+    /// Keeps the `password_command` from prompting when this store reconnects.
+    pub fn forbid_prompts(&mut self) {
+        std::iter::once(&mut self.target).chain(&mut self.server).for_each(ConnectTarget::forbid_prompts);
+        self.server.iter().for_each(|server| self.progress.connected(server.clone()));
     }
 
     /// Allows changes in a schema with unknown objects, even if its trial run would fail.
@@ -318,12 +330,14 @@ impl Store {
         schema: Option<&str>,
     ) -> Result<(Instant, Backend, Capabilities)> {
         let (probe, was_idle) = (self.probe, self.connection.is_some());
-        match learn(self.connection().await?, begin, probe, schema).await {
+        let search_path = &self.target.search_path.clone();
+        let wanted = Wanted { schema, search_path };
+        match learn(self.connection().await?, begin, probe, wanted).await {
             Err(error) if was_idle && error.status() == ExitStatus::Unavailable => {
                 tracing::debug!("reconnect: {}", error.with_causes());
                 self.connection = None;
                 let opened = super::connect::open(self.target(), self.limits.connect).await?;
-                learn(self.connection.insert(opened.connection), begin, probe, schema).await
+                learn(self.connection.insert(opened.connection), begin, probe, wanted).await
             }
             learned => learned,
         }
@@ -362,7 +376,7 @@ pub(in crate::store) async fn learn(
     connection: &mut PgConnection,
     begin: &str,
     probe: Probe,
-    schema: Option<&str>,
+    wanted: Wanted<'_>,
 ) -> Result<(Instant, Backend, Capabilities)> {
     let doing = "begin a transaction";
     let ask = format!("{begin}{}", without_comments(&probe.question.text()));
@@ -372,7 +386,7 @@ pub(in crate::store) async fn learn(
         return Err(Error::bug("the transaction has no start time"));
     };
     let begun = TransactionStart::from_row(begun).map_err(|error| failure(doing, error))?;
-    let capabilities = (probe.choose)(relations, schema).map_err(|error| failure(doing, error))?;
+    let capabilities = (probe.choose)(relations, wanted).map_err(|error| failure(doing, error))?;
     let capabilities = Capabilities { standby: begun.standby, ..capabilities };
     let now = Instant::from_unix_micros(begun.now);
     Ok((now, Backend { pid: begun.pid, started: now.to_pg_micros() }, capabilities))

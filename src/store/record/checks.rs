@@ -14,6 +14,7 @@ use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     PARKED_OVERDUE = [sql!("record/checks/parked_overdue.sql")];
+    PARKED = [sql!("record/checks/parked.sql")];
     APPROVALS = [sql!("record/checks/approvals.sql")];
     INTERRUPTED = [sql!("record/checks/interrupted.sql")];
 
@@ -46,6 +47,22 @@ pub async fn parked_overdue(tx: &mut ReadTx<'_>) -> Result<Overdue> {
 /// The query of [`parked_overdue`], for prefetching.
 pub fn ask_parked_overdue(tx: &ReadTx<'_>) -> Statement {
     about_service(tx, PARKED_OVERDUE)
+}
+
+/// An operation whose messages are still parked.
+#[derive(FromRow)]
+pub struct Parked {
+    pub operation_id: Uuid,
+    pub actor: String,
+    pub reason: String,
+    pub started_at: Instant,
+    pub count: i64,
+}
+
+/// The latest operations first.
+pub async fn parked(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<Parked>> {
+    require_records(tx)?;
+    tx.rows("list the parked messages", statement(PARKED).bind(tx.service()).bind(limit)).await
 }
 
 /// Operations that await approval, and those that bypassed it within the last day.

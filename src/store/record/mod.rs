@@ -12,6 +12,7 @@ pub mod findings;
 pub mod images;
 mod looks;
 pub mod migrate;
+mod notifications;
 pub mod operations;
 pub mod outcomes;
 pub mod repairs;

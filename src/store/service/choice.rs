@@ -12,7 +12,7 @@ use crate::domain::scope::Scope;
 use crate::error::{Error, ExitStatus, Result};
 use crate::settings::ConnectTarget;
 use crate::store::postgres::read::ReadTx;
-use crate::store::postgres::session::{Access, Limits, Probe, Store};
+use crate::store::postgres::session::{Access, Limits, Probe, Store, Wanted};
 
 queries! {
     SESSION_PROBE = [sql!("service/session/probe.sql")];
@@ -21,9 +21,9 @@ queries! {
 /// The first query of every transaction.
 pub(in crate::store) const PROBE: Probe = Probe {
     question: SESSION_PROBE,
-    choose: |rows, schema| {
+    choose: |rows, wanted| {
         let relations: Result<Vec<Relation>, _> = rows.iter().map(Relation::from_row).collect();
-        Ok(choose(relations?, schema))
+        Ok(choose(relations?, wanted))
     },
     fit: shapes::fit,
 };
@@ -132,9 +132,8 @@ fn no_service() -> Error {
         ))
 }
 
-/// Chooses the requested schema, or else the only one with wh_outbox. The service's relations include those that era B
-/// left in public.
-fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
+/// Chooses among the schemas with wh_outbox. The service's relations include those that era B left in public.
+fn choose(relations: Vec<Relation>, Wanted { schema, search_path }: Wanted<'_>) -> Capabilities {
     let services: BTreeSet<&str> = relations
         .iter()
         .filter(|relation| relation.relation == "wh_outbox" && !relation.schema.starts_with("pg_"))
@@ -143,7 +142,7 @@ fn choose(relations: Vec<Relation>, schema: Option<&str>) -> Capabilities {
     let chosen = match (schema, services.first()) {
         (Some(schema), _) => services.get(schema).copied(),
         (None, Some(only)) if services.len() == 1 => Some(*only),
-        _ => None,
+        _ => search_path.iter().find_map(|schema| services.get(schema.as_str()).copied()),
     };
     let of = |schema: &str| -> BTreeMap<String, BTreeSet<String>> {
         relations
@@ -261,6 +260,10 @@ mod tests {
     use super::*;
     use crate::store::postgres::session::search_path;
 
+    fn named(schema: &str) -> Wanted<'_> {
+        Wanted { schema: Some(schema), search_path: &[] }
+    }
+
     fn relation(schema: &str, relation: &str) -> Relation {
         let (schema, relation) = (schema.to_owned(), relation.to_owned());
         Relation {
@@ -277,10 +280,14 @@ mod tests {
 
     #[test]
     fn the_only_service_is_chosen_and_several_are_not() {
-        let one = choose(vec![relation("orders", "wh_outbox"), relation("public", "wh_dead_letters")], None);
+        let one = choose(
+            vec![relation("orders", "wh_outbox"), relation("public", "wh_dead_letters")],
+            Wanted::default(),
+        );
         assert_eq!((one.service.as_str(), one.dead_letters_in_public), ("orders", true));
         assert_eq!(search_path(&one), "pg_catalog, \"orders\", public");
-        let two = choose(vec![relation("orders", "wh_outbox"), relation("stock", "wh_outbox")], None);
+        let two =
+            choose(vec![relation("orders", "wh_outbox"), relation("stock", "wh_outbox")], Wanted::default());
         assert_eq!((two.service.as_str(), two.services.len()), ("", 2));
     }
 
@@ -293,14 +300,14 @@ mod tests {
                 relation("public", "wh_dead_letters"),
             ]
         };
-        let own = choose(relations(), Some("o"));
+        let own = choose(relations(), named("o"));
         assert!(!own.dead_letters_in_public && own.dead_letters() && own.dead_letters_left_in_public);
-        assert_eq!(choose(relations(), Some("x")).service, "");
+        assert_eq!(choose(relations(), named("x")).service, "");
     }
 
     #[test]
     fn a_schema_name_with_quotes_stays_one_name() {
-        let odd = choose(vec![relation("o\", pg_temp, \"", "wh_outbox")], None);
+        let odd = choose(vec![relation("o\", pg_temp, \"", "wh_outbox")], Wanted::default());
         assert_eq!(search_path(&odd), "pg_catalog, \"o\"\", pg_temp, \"\"\"");
     }
 }

@@ -2,8 +2,11 @@
 
 use sqlx::FromRow;
 
-use super::filters;
+use super::filters::{self, FilterContext};
 use super::fragments::{PASSING, SCOPED, UNPROCESSED_INBOX, UNPROCESSED_OUTBOX, UNPROCESSED_PERSPECTIVE};
+use super::judged::Admitted;
+use crate::domain::filter::DeadLetterFilter;
+use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::window::{Series, Window};
 use crate::error::Result;
@@ -13,6 +16,7 @@ use crate::store::postgres::statement::statement;
 queries! {
     DEATHS = [sql!("service/incident/deaths.sql")], needs: ["wh_dead_letters"];
     AFFECTED = [PASSING, SCOPED, sql!("service/incident/affected.sql")], needs: ["wh_dead_letters"];
+    HELD = [PASSING, sql!("service/incident/held.sql")], needs: ["wh_dead_letters"];
     MONEY = [sql!("service/incident/money.sql")], needs: ["wh_dead_letters"];
     BACKLOG_OUTBOX = [UNPROCESSED_OUTBOX, BY_PERIOD];
     BACKLOG_INBOX = [UNPROCESSED_INBOX, BY_PERIOD];
@@ -86,6 +90,15 @@ pub async fn affected(tx: &mut ReadTx<'_>, window: &Window, limit: i64) -> Resul
     let sql = AFFECTED;
     let count = filters::unfiltered(sql, tx).bind(window.since).bind(window.until).bind(limit);
     tx.rows("count the dead letters by customer", count).await
+}
+
+/// The dead letters that operators hold, counted by the note of that decision. The latest decision comes first.
+pub async fn held(tx: &mut ReadTx<'_>, limit: i64) -> Result<Vec<(String, i64)>> {
+    tx.capabilities().require_dead_letters()?;
+    let filter =
+        DeadLetterFilter { statuses: vec![RecoveryStatus::HELD_BY_OPERATOR], ..DeadLetterFilter::default() };
+    let count = filters::dead_letters(HELD, &filter, &Admitted::ANY, FilterContext::by(tx));
+    tx.rows("count the held dead letters", count.bind(limit)).await
 }
 
 /// Sums amounts by currency. The paths begin at the envelope.

@@ -70,8 +70,8 @@ fn headers(place: Place, [first, last]: [Uuid; 2], text: &str) -> Statement {
     statement(sql).bind(first).bind(last).bind(quoted[1..quoted.len() - 1].to_owned()).bind(ENOUGH as i64)
 }
 
-/// The correlation of a message. A projection item has the correlation of its event.
-pub async fn correlation(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Option<Correlation>> {
+/// The correlations of a message. A projection item has those of its event.
+pub async fn correlations(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Correlation>> {
     let id = trace.event_id().unwrap_or(trace.message_id);
     let dead = trace.dead.iter().find(|row| row.letter.source_id == id);
     let dead = dead.map(|row| (Place::DeadLetters, row.letter.dead_letter_id));
@@ -81,7 +81,7 @@ pub async fn correlation(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Op
         let rows: Vec<Headers> = tx.rows("read the correlation", find).await?;
         found.extend(rows.iter().flat_map(|(_, headers)| Correlation::all_in(&headers.0)));
     }
-    Ok(Correlation::best(found))
+    Ok(found)
 }
 
 /// Searches around a time, in milliseconds since 1970, until `end`. Running out of time is not an error.

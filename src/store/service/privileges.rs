@@ -170,6 +170,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
         call(verb, &["needs_approval", "use_approval"]);
     }
     call("audit", &["is_approved", "money_at_risk", "record_look", "items_digest", "prunes_of"]);
+    call("audit", &["notification_state"]);
     call(APPROVE, &["decide_operation"]);
     call("promote", &["mark_dead_letter_permanently_failed", "schedule_next_dead_letter_attempt"]);
     call("retry", &["compute_partition"]);

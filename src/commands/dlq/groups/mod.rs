@@ -255,7 +255,7 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
             "needs_you",
             "number of dead letters that need a decision because no operator has made one and the service won't recover them automatically",
         )
-        .labelled("to decide")
+        .labelled("To decide")
         .right()
         .shows(|line| line.letters.as_ref().map(|group| group.needs_decision).into()),
     ],

@@ -44,6 +44,7 @@ pub async fn run(context: &mut Context<'_>, options: Options) -> Result<ExitStat
     // Take the first sample before opening the screen, so that an error is printed normally.
     let begun = Clock::now();
     let sample = Sample::fetch(&mut context.store, &options.checks).await?;
+    context.store.forbid_prompts();
     let mut board = new_board(context, &sample, options.read_only);
     let mut console = Console::recording(context.console.layout().clone(), Vec::new());
     let (launcher, progress) = (Launcher::of(context), context.store.progress());

@@ -99,6 +99,7 @@ pub struct Opened {
 /// Fails with unavailable (8), a cause and a hint, or with configuration (78) if certificate files are unusable.
 /// Messages never contain a password.
 pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
+    let target = &target.with_fresh_password().await?;
     let mut servers: Vec<_> = target.servers().collect();
     if target.shuffled.value {
         shuffle(&mut servers);
@@ -111,7 +112,11 @@ pub async fn open(target: &ConnectTarget, limit: Duration) -> Result<Opened> {
             Ok(opened) if wanted.value == WantedServer::Any => return Ok(opened),
             Ok(mut opened) => match server_role(&mut opened, limit).await {
                 Ok(server_role) if server_role.suits(wanted.value) => return Ok(opened),
-                Ok(_) if wanted.value == WantedServer::PreferStandby => spare = spare.or(Some(opened)),
+                Ok(_)
+                    if matches!(wanted.value, WantedServer::PreferStandby | WantedServer::PreferPrimary) =>
+                {
+                    spare = spare.or(Some(opened))
+                }
                 Ok(server_role) => {
                     failures.push(failure::unwanted(&opened.target, server_role.name(), wanted));
                     // A failure to close the connection is harmless.
@@ -187,7 +192,7 @@ impl ServerRole {
             WantedServer::Any => true,
             WantedServer::ReadWrite => !self.read_only,
             WantedServer::ReadOnly => self.read_only,
-            WantedServer::Primary => !self.standby,
+            WantedServer::Primary | WantedServer::PreferPrimary => !self.standby,
             WantedServer::Standby | WantedServer::PreferStandby => self.standby,
         }
     }

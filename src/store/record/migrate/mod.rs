@@ -270,6 +270,8 @@ impl Store {
         let (limits, progress) = (self.limits(), self.progress());
         let service = self.scope().single().ok().flatten().map(str::to_owned);
         let service = service.as_deref();
+        let search_path = &self.target().search_path.clone();
+        let wanted = session::Wanted { schema: service, search_path };
         self.require_full_view()?;
         // The connection may have timed out at the prompt. Beginning a transaction replaces it.
         self.read_bare(async |_| Ok(())).await?;
@@ -277,7 +279,7 @@ impl Store {
         let begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
         let begun = connection.begin_with(begin).await;
         let mut transaction = begun.map_err(|error| failure("begin a transaction", error))?;
-        let (now, backend, capabilities) = session::learn(&mut transaction, "", PROBE, service).await?;
+        let (now, backend, capabilities) = session::learn(&mut transaction, "", PROBE, wanted).await?;
         progress.opened(backend);
         progress.changing(request.operation_id);
         lock(&mut transaction).await?;
@@ -311,7 +313,9 @@ impl Store {
             return ended.map(|()| settled);
         }
         let service = stand_alone.as_ref().map(|made| made.schema.as_str()).or(service);
-        let (now, _, capabilities) = session::learn(&mut transaction, "", PROBE, service).await?;
+        let (now, _, capabilities) =
+            session::learn(&mut transaction, "", PROBE, session::Wanted { schema: service, search_path })
+                .await?;
         let queue = session::settings(&capabilities, limits);
         let mut read = ReadTx {
             bounds: Bounds::default(),

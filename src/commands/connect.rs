@@ -1,0 +1,217 @@
+//! `whizbang connect`: turns a connection string of a .NET service into a profile.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use clap::Args;
+
+use crate::domain::printed::command;
+use crate::domain::scope::Scope;
+use crate::error::{Error, ExitStatus, Result};
+use crate::globals::Globals;
+use crate::settings::{Candidate, ConnectTarget, Env, NewProfile, discover};
+use crate::store::{Limits, Store};
+use crate::ui::{self, Console, Destination};
+use crate::view::{Column, Kind, Shape, Summary};
+
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+#[derive(Args, Clone, Debug)]
+pub struct Connect {
+    /// Folder of the service or solution, or a JSON settings file
+    #[arg(value_name = "PATH", default_value = ".")]
+    path: PathBuf,
+    /// Name of the new profile [default: the connection string's name]
+    #[arg(long, value_name = "NAME")]
+    name: Option<String>,
+    /// Name of the connection string, if there are several
+    #[arg(long, value_name = "NAME")]
+    connection: Option<String>,
+    /// Environment of the profile, such as production [default: guessed]
+    #[arg(long, value_name = "NAME")]
+    environment: Option<String>,
+    /// Log in as this role instead of the service's
+    #[arg(long, value_name = "ROLE")]
+    user: Option<String>,
+    /// Shell command that prints the password or a token
+    #[arg(long, value_name = "COMMAND")]
+    password_command: Option<String>,
+    /// Don't prompt; fail if there is more than one choice
+    #[arg(long)]
+    yes: bool,
+}
+
+/// A profile that has been saved.
+pub struct Saved {
+    profile: NewProfile,
+    target: String,
+    file: String,
+    is_default: bool,
+}
+
+impl Connect {
+    pub fn run(&self, console: &mut Console, globals: &Globals, env: &Env) -> Result<ExitStatus> {
+        let flags = &globals.connection;
+        if flags.database_url.is_some() || flags.profile.is_some() {
+            return Err(Error::usage(
+                "`connect` creates a profile, so it takes neither --profile nor --database-url",
+            )
+            .hint("use `--name` to name the new profile"));
+        }
+        if !self.yes && !console.interactive() {
+            return Err(
+                Error::usage("`connect` needs a terminal for its prompts").hint("pass `--name NAME --yes`")
+            );
+        }
+        console.layout().shown(&KIND)?;
+        let connection = self.choose_connection(console, env)?;
+        let mut profile = NewProfile {
+            name: self
+                .name
+                .clone()
+                .unwrap_or_else(|| connection.name.replace(['.', ':', ' '], "-").to_lowercase()),
+            connection,
+            user: self.user.clone(),
+            password_command: self.password_command.clone(),
+            schema: None,
+            environment: None,
+        };
+        if self.name.is_none() && !self.yes {
+            profile.name = ui::ask("Profile name", Some(&profile.name))?;
+        }
+        // Fail before connecting if the profile can't be saved.
+        profile.added_to_configuration(env)?;
+        let target = profile.target(env)?;
+        console.note(&format!("connecting to {target}"));
+        let scope = if flags.schemas.is_empty() { Scope::Only } else { Scope::Named(flags.schemas.clone()) };
+        let services = services(&target, scope, flags.connect_timeout.unwrap_or(TIMEOUT))?;
+        profile.schema = Some(self.choose_schema(services)?);
+        profile.environment = self.choose_environment(&profile.connection)?;
+        let (file, is_default) = save(&profile, env)?;
+        let overview =
+            if is_default { command!("overview") } else { command!("overview --profile {}", profile.name) };
+        console.emit(
+            &KIND,
+            &[Saved { profile, target: target.to_string(), file, is_default }],
+            None,
+            &Summary::new(),
+        )?;
+        if console.layout().is_for_people() {
+            console.suggest(&format!("see what needs attention: {}", overview.line()));
+        }
+        Ok(ExitStatus::Ok)
+    }
+
+    fn choose_connection(&self, console: &mut Console, env: &Env) -> Result<Candidate> {
+        let found = discover(&self.path, env)?;
+        let mut candidates = found.candidates;
+        candidates
+            .retain(|one| self.connection.as_ref().is_none_or(|name| name.eq_ignore_ascii_case(&one.name)));
+        // A skipped string may be the one that the service really uses.
+        found.skipped.iter().for_each(|error| console.note(&format!("skipped: {}", error.with_causes())));
+        if self.yes && candidates.iter().any(|one| one.is_effective) {
+            candidates.retain(|one| one.is_effective);
+        }
+        let labels: Vec<String> =
+            candidates.iter().map(|one| format!("{} in {} ({})", one.name, one.place, one.server)).collect();
+        let chosen = match labels.len() {
+            0 => {
+                let named = self.connection.as_ref().map(|name| format!(" named {name}")).unwrap_or_default();
+                return Err(Error::new(
+                    ExitStatus::Empty,
+                    format!("found no PostgreSQL connection string{named} in {}", self.path.display()),
+                )
+                .hint("pass the folder that contains appsettings.json, or set ConnectionStrings__NAME"));
+            }
+            1 => 0,
+            _ if self.yes => {
+                return Err(Error::usage(format!("found several connection strings: {}", labels.join(", ")))
+                    .hint("choose one with `--connection NAME`, or pass the path of its file"));
+            }
+            _ => ui::choose("Connection string", &labels)?,
+        };
+        Ok(candidates.swap_remove(chosen))
+    }
+
+    fn choose_schema(&self, mut services: Vec<String>) -> Result<String> {
+        let chosen = match services.len() {
+            1 => 0,
+            _ if self.yes => {
+                return Err(Error::usage(format!(
+                    "the database has several services: {}",
+                    services.join(", ")
+                ))
+                .hint("choose one with `--schema`"));
+            }
+            _ => ui::choose("Service", &services)?,
+        };
+        Ok(services.swap_remove(chosen))
+    }
+
+    fn choose_environment(&self, connection: &Candidate) -> Result<Option<String>> {
+        let guess = connection.looks_like_production();
+        let is_production = match (&self.environment, self.yes) {
+            (Some(environment), _) => return Ok(Some(environment.clone())),
+            (None, true) => guess,
+            (None, false) => {
+                ui::confirm_or("Is this production? Changes then need extra confirmation.", guess)?
+            }
+        };
+        Ok(is_production.then(|| "production".to_owned()))
+    }
+}
+
+/// Connects, and returns the service that commands would use, or all of them if there is a choice. It is never empty.
+fn services(target: &ConnectTarget, scope: Scope, timeout: Duration) -> Result<Vec<String>> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime
+        .map_err(|error| Error::new(ExitStatus::Failed, "could not start the runtime").because(error))?;
+    let mut store =
+        Store::new(target.clone(), Limits { connect: timeout, statement: TIMEOUT, lock: TIMEOUT }, scope);
+    runtime.block_on(async {
+        let found = store.read_bare(async |tx| Ok(tx.capabilities().clone())).await?;
+        let services =
+            match found.service.is_empty() && found.services.len() > 1 && *store.scope() == Scope::Only {
+                true => Ok(found.services),
+                false => store.read(async |tx| Ok(vec![tx.capabilities().service.clone()])).await,
+            };
+        store.close().await;
+        services
+    })
+}
+
+/// Returns the path of the file for display, and whether the profile is the default one.
+fn save(profile: &NewProfile, env: &Env) -> Result<(String, bool)> {
+    let configuration = profile.added_to_configuration(env)?;
+    let path = &configuration.path;
+    // If this fails, creating the file reports why.
+    let _ = path.parent().map(std::fs::create_dir_all);
+    let mut file = Destination::create(path, true)?;
+    if let Ok(existing) = path.metadata() {
+        file.set_permissions(existing.permissions())?;
+    }
+    file.write(&configuration.text)?;
+    file.finish()?;
+    Ok((env.display(path), configuration.is_default))
+}
+
+pub static KIND: Kind<Saved> = Kind {
+    name: "profile",
+    version: 1,
+    doc: "The profile that `connect` saved",
+    columns: &[
+        Column::new("profile", "its name").shows(|saved| saved.profile.name.clone().into()),
+        Column::new("default", "whether commands use it without --profile")
+            .shows(|saved| saved.is_default.into()),
+        Column::new("target", "the user, server and database").shows(|saved| saved.target.clone().into()),
+        Column::new("schema", "the service's schema").shows(|saved| saved.profile.schema.clone().into()),
+        Column::new("environment", "its environment; null if it is not production and none was specified")
+            .shows(|saved| saved.profile.environment.clone().into()),
+        Column::new("source", "the file or variable that has the connection string")
+            .shows(|saved| saved.profile.connection.place.clone().into()),
+        Column::new("saved_in", "the configuration file").shows(|saved| saved.file.clone().into()),
+    ],
+    id: "profile",
+    shape: Shape::Record,
+    summary: &[],
+};

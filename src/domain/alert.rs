@@ -1,0 +1,141 @@
+//! What `--notify` posts, and when a repeated run posts it again.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::check::State;
+use super::redact::Redactor;
+
+#[derive(Clone, Debug, Default)]
+pub struct Alert {
+    /// The command that produced it.
+    pub source: &'static str,
+    /// The service or fleet, such as `orders on shop`.
+    pub subject: String,
+    pub problems: Vec<Problem>,
+    /// Tenants with their number of unrecovered dead letters.
+    pub tenants: Vec<(String, i64)>,
+    pub notes: Vec<String>,
+}
+
+#[derive(Clone, Debug)]
+pub struct Problem {
+    /// The same in every run that finds this problem.
+    pub key: String,
+    pub state: State,
+    /// How many things are affected, or 0 if that isn't counted.
+    pub count: i64,
+    pub text: String,
+    pub command: Option<String>,
+}
+
+/// What a job has told its webhook so far.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq, Serialize)]
+#[serde(default)]
+pub struct Posted {
+    /// The highest state and count that were posted for each open problem.
+    pub problems: BTreeMap<String, (String, i64)>,
+    /// The webhook asked us to wait until then, in seconds since 1970.
+    pub not_before: Option<i64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum Event {
+    Problem,
+    Worse,
+    Resolved,
+    Report,
+}
+
+impl Alert {
+    pub fn new(source: &'static str, subject: String) -> Self {
+        Self { source, subject, ..Self::default() }
+    }
+
+    pub fn state(&self) -> State {
+        self.problems.iter().map(|problem| problem.state).max().unwrap_or_default()
+    }
+
+    /// Decides whether to post, and returns what to remember afterwards.
+    ///
+    /// It is worse if there is a new problem, a higher state, or twice the count. Otherwise a backlog that keeps
+    /// growing would post on every run.
+    pub fn news(&self, before: &Posted) -> (Option<Event>, Posted) {
+        let posted = |problem: &Problem| {
+            let (state, count) = before.problems.get(&problem.key)?;
+            Some((State::from_word(state)?, *count))
+        };
+        let is_worse = |problem: &Problem| {
+            posted(problem).is_none_or(|(state, count)| {
+                problem.state > state || problem.count >= count.max(1).saturating_mul(2)
+            })
+        };
+        let event = match (before.problems.is_empty(), self.problems.is_empty()) {
+            (true, true) => None,
+            (true, false) => Some(Event::Problem),
+            (false, true) => Some(Event::Resolved),
+            (false, false) => self.problems.iter().any(is_worse).then_some(Event::Worse),
+        };
+        // Keep the highest values, so that a problem that goes up and down doesn't post each time.
+        let problems = self.problems.iter().map(|problem| {
+            let (state, count) = posted(problem).unwrap_or_default();
+            let (state, count) = if event.is_some() {
+                (state.max(problem.state), count.max(problem.count))
+            } else {
+                (state, count)
+            };
+            (problem.key.clone(), (state.word().to_owned(), count))
+        });
+        (event, Posted { problems: problems.collect(), not_before: None })
+    }
+
+    pub fn redact(&mut self, redactor: &Redactor) {
+        let problems = self
+            .problems
+            .iter_mut()
+            .flat_map(|problem| [&mut problem.text].into_iter().chain(&mut problem.command));
+        let tenants = self.tenants.iter_mut().map(|(name, _)| name);
+        for text in problems.chain(tenants).chain(&mut self.notes).chain([&mut self.subject]) {
+            *text = redactor.redact_text(text);
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_same_trouble_posts_once_again_if_worse_and_once_when_it_clears() {
+        use State::{Critical, Unknown, Warning};
+        let runs: [(&[(&str, State, i64)], Option<Event>); 11] = [
+            (&[], None),
+            (&[("a", Warning, 10)], Some(Event::Problem)),
+            (&[("a", Warning, 15)], None),
+            (&[("a", Warning, 20)], Some(Event::Worse)),
+            (&[("a", Critical, 5)], Some(Event::Worse)),
+            (&[("a", Unknown, 0)], None),
+            (&[("a", Critical, 20)], None),
+            (&[("a", Critical, 20), ("b", Warning, 0)], Some(Event::Worse)),
+            (&[("b", Warning, 0)], None),
+            (&[], Some(Event::Resolved)),
+            (&[], None),
+        ];
+        let mut posted = Posted::default();
+        for (number, (found, expected)) in runs.into_iter().enumerate() {
+            let problem = |&(key, state, count): &(&str, State, i64)| Problem {
+                key: key.to_owned(),
+                state,
+                count,
+                text: String::new(),
+                command: None,
+            };
+            let (event, next) =
+                Alert { problems: found.iter().map(problem).collect(), ..Alert::default() }.news(&posted);
+            assert_eq!(event, expected, "run {number}");
+            posted = next;
+        }
+    }
+}

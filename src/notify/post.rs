@@ -1,0 +1,97 @@
+//! Sends one request to a webhook. The URL is a secret, so no error may contain it.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use chrono::{DateTime, Utc};
+use ureq::Agent;
+use ureq::tls::{Certificate, RootCerts, TlsConfig};
+
+use crate::error::{Error, ExitStatus};
+use crate::input::blocking::interruptible;
+use crate::settings::Secret;
+
+const TIMEOUT: Duration = Duration::from_secs(10);
+const ATTEMPTS: u32 = 3;
+/// A longer `Retry-After` is left to a later run.
+const LONGEST_WAIT: i64 = 10;
+/// Limits how long a webhook can silence the alerts.
+const LONGEST_PAUSE: i64 = 3600;
+
+pub(super) struct Failure {
+    pub error: Error,
+    /// The webhook asked us to wait until then, in seconds since 1970.
+    pub not_before: Option<i64>,
+}
+
+impl From<Error> for Failure {
+    fn from(error: Error) -> Self {
+        Self { error, not_before: None }
+    }
+}
+
+pub(super) fn post(url: &Secret, body: &str, mut not_before: Option<i64>) -> Result<(), Failure> {
+    let failed = |why: String| Error::new(ExitStatus::Failed, why);
+    let agent = agent();
+    for _ in 0..ATTEMPTS {
+        let wait = not_before.map_or(0, |time| time - Utc::now().timestamp()).max(0);
+        if wait > LONGEST_WAIT {
+            break;
+        }
+        let response = interruptible(|| {
+            std::thread::sleep(Duration::from_secs(wait.unsigned_abs()));
+            agent.post(url.reveal()).content_type("application/json; charset=utf-8").send(body)
+        });
+        let response = response.map_err(|error| failed(describe(&error)))?;
+        if response.status().is_success() {
+            return Ok(());
+        }
+        // The body is not shown, because it may repeat the URL.
+        let retry_after =
+            response.headers().get("retry-after").and_then(|value| retry_time(value.to_str().ok()?));
+        not_before =
+            Some(retry_after.ok_or_else(|| failed(format!("the webhook answered {}", response.status())))?);
+    }
+    Err(Failure { error: failed("the webhook asked us to try again later".to_owned()), not_before })
+}
+
+fn agent() -> Agent {
+    let system = rustls_native_certs::load_native_certs().certs;
+    let roots: Vec<_> =
+        system.iter().map(|certificate| Certificate::from_der(certificate).to_owned()).collect();
+    let tls = TlsConfig::builder()
+        .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::ring::default_provider()))
+        .root_certs(RootCerts::new_with_certs(&roots));
+    Agent::config_builder()
+        .tls_config(tls.build())
+        .timeout_global(Some(TIMEOUT))
+        .http_status_as_error(false)
+        .max_redirects(0)
+        .user_agent(concat!("whizbang/", env!("CARGO_PKG_VERSION")))
+        .build()
+        .into()
+}
+
+/// Reads `Retry-After`, which is a number of seconds or a date.
+fn retry_time(value: &str) -> Option<i64> {
+    let now = Utc::now().timestamp();
+    let time = match value.trim().parse::<u32>() {
+        Ok(seconds) => now + i64::from(seconds),
+        Err(_) => DateTime::parse_from_rfc2822(value).ok()?.timestamp(),
+    };
+    Some(time.min(now + LONGEST_PAUSE))
+}
+
+fn describe(error: &ureq::Error) -> String {
+    match error {
+        ureq::Error::Timeout(_) => format!("no answer within {} seconds", TIMEOUT.as_secs()),
+        ureq::Error::HostNotFound => "its host was not found".to_owned(),
+        // The text of a TLS error may name the host.
+        ureq::Error::Io(error) if error.kind() == std::io::ErrorKind::InvalidData => {
+            "TLS failed; check its certificate".to_owned()
+        }
+        ureq::Error::Io(error) => format!("could not connect ({})", error.kind()),
+        ureq::Error::BadUri(_) | ureq::Error::Http(_) => "its URL is invalid".to_owned(),
+        _ => "the request failed".to_owned(),
+    }
+}

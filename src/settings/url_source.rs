@@ -1,0 +1,76 @@
+//! A profile's `url_from`: a reference to a connection string that is kept somewhere else, so that no password is
+//! copied into the configuration.
+
+use std::path::{Path, PathBuf};
+
+use jsonc_parser::{JsonValue, ParseOptions};
+use serde::Deserialize;
+
+use super::env::Env;
+use super::origin::Origin;
+use crate::error::{Error, Result};
+use crate::input::limits::{SETTINGS_BYTES, read_file};
+
+#[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
+#[serde(untagged, deny_unknown_fields, expecting = "{ file = \"..\", key = \"..\" } or { env = \"..\" }")]
+pub(super) enum UrlSource {
+    /// A key of a JSON file, such as `ConnectionStrings:orders`. Without a key, the whole file.
+    File {
+        file: PathBuf,
+        key: Option<String>,
+    },
+    Variable {
+        env: String,
+    },
+}
+
+impl UrlSource {
+    pub fn read(&self, origin: &Origin, env: &Env) -> Result<String> {
+        let missing = |what: String| Error::config(format!("{origin} refers to {what}"));
+        let (file, key) = match self {
+            Self::Variable { env: name } => {
+                let value = env.var(name).map(str::to_owned);
+                return value.ok_or_else(|| missing(format!("the variable {name}, which is not set")));
+            }
+            Self::File { file, key } => (file, key),
+        };
+        let path = match (file.strip_prefix("~"), env.home()) {
+            (Ok(rest), Some(home)) => home.join(rest),
+            _ => env.absolute(file),
+        };
+        let shown = env.display(&path);
+        let unreadable =
+            |cause| missing(format!("{shown}, which can't be read")).because(anyhow::Error::msg(cause));
+        let Some(key) = key else {
+            return read_file(&path, SETTINGS_BYTES).map_err(|cause| unreadable(cause.to_string()));
+        };
+        let found = json_settings(&path)
+            .map_err(unreadable)?
+            .into_iter()
+            .find(|(name, _)| name.eq_ignore_ascii_case(key));
+        found.map(|(_, value)| value).ok_or_else(|| missing(format!("{key}, which is not in {shown}")))
+    }
+}
+
+/// The strings of a JSON file, under keys that are joined with `:` as in .NET's configuration.
+pub(super) fn json_settings(path: &Path) -> Result<Vec<(String, String)>, String> {
+    let text = read_file(path, SETTINGS_BYTES).map_err(|cause| cause.to_string())?;
+    // The parser's message could quote a part of a password.
+    let root = jsonc_parser::parse_to_value(text.trim_start_matches('\u{feff}'), &ParseOptions::default())
+        .map_err(|cause| format!("invalid JSON on line {}", cause.line_display()))?;
+    let (mut pending, mut found) = (Vec::from_iter(root.map(|root| (String::new(), root))), Vec::new());
+    while let Some((path, value)) = pending.pop() {
+        match value {
+            JsonValue::String(text) => found.push((path, text.into_owned())),
+            JsonValue::Object(fields) => {
+                let separator = if path.is_empty() { "" } else { ":" };
+                pending.extend(
+                    fields.into_iter().map(|(key, value)| (format!("{path}{separator}{key}"), value)),
+                );
+            }
+            _ => {}
+        }
+    }
+    found.sort();
+    Ok(found)
+}

@@ -1,0 +1,25 @@
+-- The messages that we parked and that are still parked, by the operation that parked them last.
+-- $1 service  $2 limit
+WITH parked AS (
+    SELECT DISTINCT ON (i.source_table, i.message_id)
+           o.operation_id, i.source_table, i.message_id, (i.after ->> 'scheduled_for')::timestamptz AS until
+    FROM whizbang_operator.operations AS o
+    JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
+    WHERE o.service = $1 AND o.action = 'park' AND i.result = 'done'
+      AND (i.after ->> 'scheduled_for')::timestamptz > now()
+    ORDER BY i.source_table, i.message_id, o.started_at DESC
+), still AS (
+    SELECT p.operation_id FROM parked AS p JOIN outbox_rows AS w ON w.message_id = p.message_id
+    WHERE p.source_table = 'outbox' AND w.scheduled_for = p.until AND w.processed_at IS NULL
+    UNION ALL
+    SELECT p.operation_id FROM parked AS p JOIN inbox_states AS w ON w.message_id = p.message_id
+    WHERE p.source_table = 'inbox' AND w.scheduled_for = p.until AND w.processed_at IS NULL
+    UNION ALL
+    SELECT p.operation_id FROM parked AS p JOIN perspective_rows AS w ON w.event_work_id = p.message_id
+    WHERE p.source_table = 'perspective' AND w.scheduled_for = p.until AND w.processed_at IS NULL
+)
+SELECT o.operation_id, o.actor, o.reason, o.started_at, count(*) AS count
+FROM still JOIN whizbang_operator.operations AS o USING (operation_id)
+GROUP BY o.operation_id
+ORDER BY o.started_at DESC
+LIMIT $2
