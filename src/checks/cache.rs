@@ -25,6 +25,10 @@ pub struct CheckOptions {
     pub new_within: Option<Duration>,
     /// Whether the checks were asked for by name.
     pub named: bool,
+    /// Whether the result is for a to-do list, rather than for a monitoring system.
+    pub for_people: bool,
+    /// Whether to look for the library's sagas.
+    pub library_sagas: bool,
     /// How many blocked streams to fetch individually.
     pub streams: i64,
     /// Whether to count their followers even without a suitable index.
@@ -47,6 +51,8 @@ impl CheckOptions {
             min_attempts,
             new_within: None,
             named: false,
+            for_people: false,
+            library_sagas: context.settings.library_sagas.value,
             streams: 1,
             followers: false,
             dead_letters_by_hour: false,
@@ -155,7 +161,7 @@ pub struct SagaCounts {
 }
 
 impl SagaCounts {
-    async fn count(tx: &mut ReadTx<'_>, definitions: &[Definition]) -> Result<Self> {
+    pub(super) async fn count(tx: &mut ReadTx<'_>, definitions: &[Definition]) -> Result<Self> {
         let mut counts = Self { kinds: definitions.len(), ..Self::default() };
         let now = tx.now();
         for definition in definitions {

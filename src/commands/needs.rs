@@ -10,7 +10,7 @@ use crate::store::service::parts::Part;
 use crate::view::{Column, Field, Rows};
 
 /// The checks in the order in which to deal with them, if they are equally severe.
-const URGENCY: [&str; 20] = [
+const URGENCY: [&str; 21] = [
     "standby",
     "instances",
     "partition-map",
@@ -23,6 +23,7 @@ const URGENCY: [&str; 20] = [
     "poison",
     "compensation-failed",
     "stuck-sagas",
+    "library-sagas",
     "pending-approvals",
     "rewinds",
     "maintenance",

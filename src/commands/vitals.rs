@@ -44,7 +44,12 @@ const FETCHED_STREAMS: i64 = 25;
 impl Vitals {
     /// The options of the reports for people, which must all say the same.
     pub fn options(context: &Context<'_>, min_attempts: i32) -> CheckOptions {
-        CheckOptions { streams: FETCHED_STREAMS, followers: true, ..CheckOptions::of(context, min_attempts) }
+        CheckOptions {
+            streams: FETCHED_STREAMS,
+            followers: true,
+            for_people: true,
+            ..CheckOptions::of(context, min_attempts)
+        }
     }
 
     /// Reads each service in scope. Fails only if nothing at all can be read of a service.

@@ -18,7 +18,7 @@ pub const SCHEMA: &str = "orders";
 pub const APPROVER: &str = "hana";
 
 /// These run in order in one transaction, so `now()` is constant.
-const STORY: [&str; 9] = [
+const STORY: [&str; 10] = [
     include_str!("sql/01_words.sql"),
     include_str!("sql/02_service.sql"),
     include_str!("sql/03_orders.sql"),
@@ -28,6 +28,7 @@ const STORY: [&str; 9] = [
     include_str!("sql/07_operator.sql"),
     include_str!("sql/08_checkouts.sql"),
     include_str!("sql/09_checkout_messages.sql"),
+    include_str!("sql/10_library_saga.sql"),
 ];
 
 /// Renews the heartbeats forever.

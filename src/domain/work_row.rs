@@ -52,6 +52,12 @@ pub struct WorkRow {
 }
 
 impl WorkRow {
+    /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.
+    pub fn is_waiting_tick(&self) -> bool {
+        self.attempts == 0
+            && self.message_type.as_ref().is_some_and(|name| name.contains(super::saga::library::TICK))
+    }
+
     /// The count that decides dead-lettering: failures if the schema has them, else attempts (facts §1.4).
     pub fn tries(&self) -> i32 {
         self.failures.unwrap_or(self.attempts)

@@ -129,7 +129,7 @@ async fn search(
 
 /// Saga ids are free text, so a word that is itself the id of a saga is left alone.
 async fn sagas(context: &mut Context<'_>, word: &str, short: &ShortId) -> Result<Vec<Candidate>> {
-    let definitions = SagaFlags::default().definitions(context)?;
+    let definitions = SagaFlags::default().definitions(context, None).await?;
     if !sources::find(context, &definitions, &word.into()).await?.0.is_empty() {
         return Ok(Vec::new());
     }

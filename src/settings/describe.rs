@@ -52,6 +52,7 @@ impl Settings {
             row("schema", Some(&self.schemas), schemas),
             row("trace_url", self.trace_url.as_ref(), String::clone),
             row("partial_view", Some(&self.partial_view), ToString::to_string),
+            row("library_sagas", Some(&self.library_sagas), ToString::to_string),
             row("statement_timeout", Some(&self.statement_timeout), duration),
             row("lock_timeout", Some(&self.lock_timeout), duration),
             row("connect_timeout", Some(&self.connect_timeout), duration),

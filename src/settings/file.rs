@@ -90,6 +90,7 @@ pub(super) struct ProfileFile {
     pub password_command: Option<String>,
     #[serde(default, deserialize_with = "trace_url")]
     pub trace_url: Option<String>,
+    pub library_sagas: Option<bool>,
 }
 
 impl std::fmt::Debug for ProfileFile {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::demo;
 use super::env::Env;
-use super::file::{self, Configuration};
+use super::file::{self, Configuration, ProfileFile};
 use super::file_setting::FileSetting;
 use super::flags::SettingsFlags;
 use super::input;
@@ -43,6 +43,8 @@ pub struct Settings {
     pub trace_url: Option<Sourced<String>>,
     /// Whether row-level security is meant to hide rows from this role.
     pub partial_view: Sourced<bool>,
+    /// Whether to look for the library's own sagas.
+    pub library_sagas: Sourced<bool>,
     /// Between 1 ms and 24 days.
     pub statement_timeout: Sourced<Duration>,
     /// Between 1 ms and 24 days.
@@ -234,6 +236,8 @@ impl Inputs<'_> {
         let timeout = problems.keep(self.duration("--timeout", self.flags.timeout, "WHIZBANG_TIMEOUT"));
         let schemas = problems.keep(self.schemas());
         let partial_view = problems.keep(self.partial_view());
+        let library_sagas =
+            problems.keep(self.switch("WHIZBANG_LIBRARY_SAGAS", |file| file.library_sagas, true));
         let actor = problems.keep(self.actor());
         let reason = problems.keep(self.text("WHIZBANG_REASON"));
         let ticket = problems.keep(self.text("WHIZBANG_TICKET"));
@@ -247,6 +251,7 @@ impl Inputs<'_> {
             trace_url: profile
                 .and_then(|found| Some(Sourced::new(found.file.trace_url.clone()?, in_profile(found)))),
             partial_view: partial_view?,
+            library_sagas: library_sagas?,
             statement_timeout: statement_timeout?,
             lock_timeout: lock_timeout?,
             connect_timeout: connect_timeout?,
@@ -350,17 +355,25 @@ impl Inputs<'_> {
     }
 
     fn partial_view(&self) -> Result<Sourced<bool>> {
-        const VARIABLE: &str = "WHIZBANG_PARTIAL_VIEW";
-        if self.flags.partial_view {
-            return Ok(Sourced::new(true, Origin::Flag("--partial-view")));
+        match self.flags.partial_view {
+            true => Ok(Sourced::new(true, Origin::Flag("--partial-view"))),
+            false => self.switch("WHIZBANG_PARTIAL_VIEW", |file| file.partial_view, false),
         }
-        let in_profile = |found: &Profile| Some(Sourced::new(found.file.partial_view?, found.origin.clone()));
-        match self.env.var(VARIABLE) {
-            Some("1" | "true") => Ok(Sourced::new(true, Origin::Variable(VARIABLE))),
-            Some("0" | "false") => Ok(Sourced::new(false, Origin::Variable(VARIABLE))),
-            Some(_) => Err(Error::config(format!("{VARIABLE} must be 1, 0, true or false"))),
+    }
+
+    fn switch(
+        &self,
+        variable: &'static str,
+        key: fn(&ProfileFile) -> Option<bool>,
+        default: bool,
+    ) -> Result<Sourced<bool>> {
+        let in_profile = |found: &Profile| Some(Sourced::new(key(&found.file)?, found.origin.clone()));
+        match self.env.var(variable) {
+            Some("1" | "true") => Ok(Sourced::new(true, Origin::Variable(variable))),
+            Some("0" | "false") => Ok(Sourced::new(false, Origin::Variable(variable))),
+            Some(_) => Err(Error::config(format!("{variable} must be 1, 0, true or false"))),
             None => {
-                Ok(self.selected.profile.as_ref().and_then(in_profile).unwrap_or(Sourced::default(false)))
+                Ok(self.selected.profile.as_ref().and_then(in_profile).unwrap_or(Sourced::default(default)))
             }
         }
     }

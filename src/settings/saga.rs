@@ -77,18 +77,24 @@ impl SagaFile {
     /// Builds the definition. Call this only after [`problems`] has found nothing.
     pub(super) fn definition(self, name: String) -> Definition {
         let probe = |(name, file): (String, CallFile)| Some(Probe { name, call: file.call()? });
+        let mapping = match self.query {
+            None => Definition::of_library(name),
+            Some(query) => Definition {
+                name,
+                query,
+                terminal: self.terminal,
+                succeeded: self.succeeded,
+                compensating: self.compensating,
+                compensation_failed: self.compensation_failed,
+                dead_end: self.dead_end,
+                messages: self.messages,
+                ..Definition::default()
+            },
+        };
         Definition {
-            name,
-            query: self.query.unwrap_or_default(),
             timeout: self.timeout,
-            terminal: self.terminal,
-            succeeded: self.succeeded,
-            compensating: self.compensating,
-            compensation_failed: self.compensation_failed,
-            dead_end: self.dead_end,
             sla: self.sla,
-            no_progress: self.no_progress,
-            messages: self.messages,
+            no_progress: self.no_progress.or(mapping.no_progress),
             steps: self.steps,
             expected_steps: self.expected_steps,
             probes: self.probes.into_iter().filter_map(probe).collect(),
@@ -96,6 +102,7 @@ impl SagaFile {
             settle: self.settle.unwrap_or(SETTLE),
             compensate: self.compensate.and_then(CallFile::call),
             complete: self.complete.and_then(CallFile::call),
+            ..mapping
         }
     }
 }
@@ -198,7 +205,11 @@ fn call_problems(at: usize, call: &Spanned<DeValue<'_>>, path: &str, changes: bo
 /// Validates a saga section as a whole.
 fn section_problems(file: &SagaFile, profiles: &[&str]) -> Vec<String> {
     let mut wrong = Vec::new();
-    if file.query.as_deref().is_none_or(|query| query.trim().is_empty()) {
+    // Without a query, the section extends one of the library's sagas, whose states and messages are fixed.
+    let states =
+        [&file.terminal, &file.succeeded, &file.compensating, &file.compensation_failed, &file.dead_end];
+    let has_mapping = file.messages.is_some() || states.iter().any(|states| !states.is_empty());
+    if file.query.as_deref().map_or(has_mapping, |query| query.trim().is_empty()) {
         wrong.push("has no query".to_owned());
     }
     let contained =

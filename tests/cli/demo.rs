@@ -375,7 +375,9 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
         assert!(count > 0, "{failure}");
     }
     let run = |args: &[&str]| demo.run(&[&["--profile", "demo"], args].concat());
-    let report = run(&["saga", "report", "-o", "json"]).expect_status(0).json()["data"][0].clone();
+    let report = run(&["saga", "report", "--saga", "checkout", "-o", "json"]).expect_status(0).json()["data"]
+        [0]
+    .clone();
     assert_eq!(report["sagas"], 500);
     assert!(
         report["succeeded"].as_i64().unwrap() > 400 && report["failed"].as_i64().unwrap() > 20,

@@ -19,7 +19,8 @@ use crate::support::row::Row;
 on_eras!([era_c C, era_e_plus EPlus] json_of_every_command_is_one_object_of_documented_fields);
 
 /// Commands that print a text as it is, or take a server of their own.
-const NO_REPORT: [&str; 12] = [
+const NO_REPORT: [&str; 13] = [
+    "connect",
     "completions",
     "dlq export",
     // The schemas of the tests lack the service's function; its own test makes one.
@@ -276,8 +277,8 @@ async fn json_of_every_command_is_one_object_of_documented_fields(db: TestDataba
             seen.insert(kind);
         }
     }
-    // The demo and fleets have their own tests.
-    let elsewhere = ["demo-work", "fleet-groups", "fleet-commands", "message-journey"];
+    // The demo, fleets and `connect` have their own tests.
+    let elsewhere = ["demo-work", "fleet-groups", "fleet-commands", "message-journey", "profile"];
     let all: BTreeSet<&str> =
         kinds().iter().map(|kind| kind.name).filter(|name| !elsewhere.contains(name)).collect();
     assert_eq!(seen.iter().map(String::as_str).collect::<BTreeSet<_>>(), all, "every kind was seen");

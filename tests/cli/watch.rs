@@ -181,8 +181,10 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         ("12 sagas are stuck", "c", "reconcile: 10 of 10"),
         ("COMPENSATION_FAILED", "c", "saga compensate: 1 done"),
         ("COMPENSATION_FAILED", "c", "saga compensate: 1 done"),
-        ("invariant findings are open", "a", "check: 1 acknowledged"),
-        ("messages have waited", "a", "check: 1 acknowledged"),
+        ("2 sagas are stuck", "a", "check: 1 done"),
+        ("invariant findings are open", "a", "check: 1 done"),
+        ("1 library saga is stuck", "a", "check: 1 done"),
+        ("messages have waited", "a", "check: 1 done"),
     ];
     for (row, key, result) in decisions {
         terminal.wait_for(row, |screen| {

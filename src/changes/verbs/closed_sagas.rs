@@ -4,22 +4,22 @@ use uuid::Uuid;
 
 use crate::domain::change::Planned;
 use crate::domain::saga::Definition;
-use crate::domain::saga::closed::MessageSaga;
 use crate::error::Result;
 use crate::settings::{FileSetting, Settings, Sourced};
 use crate::store::ReadTx;
-use crate::store::record::closed_sagas;
+use crate::store::record::closed_sagas::{self, Sought};
 use crate::store::service::dead_letters::ResolvedLetter;
 
 pub struct ClosedSagas {
     definitions: FileSetting<Sourced<Vec<Definition>>>,
+    library: bool,
     /// `--include-closed-sagas`.
     pub included: bool,
 }
 
 impl ClosedSagas {
     pub fn new(settings: &Settings, included: bool) -> Self {
-        Self { definitions: settings.sagas.clone(), included }
+        Self { definitions: settings.sagas.clone(), library: settings.library_sagas.value, included }
     }
 
     /// Objects to handing over messages of closed sagas.
@@ -41,11 +41,14 @@ impl ClosedSagas {
             true => self.definitions.shown(),
             false => self.definitions.known("which sagas have ended (their messages must not run again)")?,
         };
-        let sagas = closed_sagas::of_letters(tx, &definitions.value, &letters, self.included).await?;
+        let sought =
+            Sought { configured: &definitions.value, library: self.library, may_be_unknown: self.included };
+        let sagas = closed_sagas::of_letters(tx, sought, &letters).await?;
         for item in planned {
             let Some(found) = &item.facts else { continue };
-            let of = sagas.get(&found.as_ref().letter.dead_letter_id).into_iter().flatten();
-            item.objections.extend(of.filter_map(MessageSaga::objection));
+            if let Some(sagas) = sagas.get(&found.as_ref().letter.dead_letter_id) {
+                sagas.add_to(item);
+            }
         }
         Ok(())
     }

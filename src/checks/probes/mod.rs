@@ -9,6 +9,7 @@ mod health;
 mod instances;
 mod interrupted_operations;
 mod invariants;
+mod library_sagas;
 mod oldest;
 mod parked_overdue;
 mod pending_approvals;
@@ -38,6 +39,7 @@ pub const PROBES: &[Probe] = &[
     parked_overdue::PROBE,
     compensation_failed::PROBE,
     stuck_sagas::PROBE,
+    library_sagas::PROBE,
     pending_approvals::PROBE,
     interrupted_operations::PROBE,
     invariants::PROBE,

@@ -3,6 +3,7 @@
 use super::{Measure, Probe, Reading, ServiceCache, counted, of_sagas};
 use crate::error::Result;
 use crate::store::ReadTx;
+use crate::store::service::sagas::library;
 
 pub(in crate::checks) const PROBE: Probe = Probe {
     name: "stuck-sagas",
@@ -12,8 +13,14 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
+    let lists_library = cache.options.for_people && cache.options.library_sagas;
     let sagas = cache.sagas(tx).await?;
     let message = counted(sagas.stuck, "saga is stuck", "sagas are stuck");
     let reading = of_sagas(sagas, sagas.stuck, message.clone(), "saga stuck".to_owned());
-    Ok(if sagas.stuck == 0 { reading } else { reading.need(message, None) })
+    if sagas.stuck == 0 {
+        return Ok(reading);
+    }
+    // The library's sagas have their own check, so the list must leave them out to match this count.
+    let may_have_library = lists_library && !library::read_models(tx).await?.is_empty();
+    Ok(reading.need(message, may_have_library.then_some("saga stuck --source configured")))
 }

@@ -18,12 +18,14 @@ use crate::domain::scope::Scope;
 use crate::domain::sought::Search;
 use crate::domain::tools::duration;
 use crate::domain::tools::duration::exact;
+use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::text::counted;
 use crate::domain::tools::time_input::parse_duration;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::ReadTx;
 use crate::store::service::find::{ENOUGH, Place, SearchOutcome, search};
 use crate::store::service::sagas;
+use crate::store::service::sagas::library;
 use crate::view::{Column, InService, Kind, Shape, Summary};
 
 /// The largest group that is judged for a replay. More would take long, and `dlq list` suits them better.
@@ -197,7 +199,16 @@ impl Find {
         if !self.places.is_empty() || context.store.scope().several() {
             return Ok(found);
         }
-        for definition in context.settings.sagas.shown().value.clone() {
+        let mut definitions = context.settings.sagas.shown().value.clone();
+        // The ids of the library's sagas are UUIDs, so other searches needn't look for their tables.
+        if context.settings.library_sagas.value && parse_uuid(sought.phrase.text()).is_ok() {
+            let library = context
+                .store
+                .read(async |tx| library::definitions(tx, &definitions, Some(library::QUICK)).await?)
+                .await;
+            definitions.extend(library.unwrap_or_default().definitions);
+        }
+        for definition in definitions {
             let ids = [sought.phrase.text().to_owned()];
             let sagas = context.store.read(async |tx| sagas::find(tx, &definition, &ids).await).await;
             let sagas = sagas.unwrap_or_default().into_iter();

@@ -7,7 +7,7 @@ use uuid::Uuid;
 
 use crate::context::Context;
 use crate::domain::outcome::Fate;
-use crate::domain::printed::command;
+use crate::domain::printed::{Command, command};
 use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::tools::text::{escape_terminal, first_line, truncate_width};
 use crate::error::Result;
@@ -48,16 +48,19 @@ pub fn print_refailed(console: &mut Console, operation: Uuid, refailed: &[&ItemF
     for one in refailed.iter().take(FEW) {
         let error = one.error.as_deref().map(first_line).unwrap_or_default();
         let error = truncate_width(&escape_terminal(error), ERROR_WIDTH).into_owned();
-        let look = match one.dead_letter_id {
-            Some(letter) => command!("dlq show {letter}"),
-            None => command!("message show {}", one.message_id),
-        };
         console.warn(&format!("{} failed again: {error}", one.message_id));
-        console.note(&format!("  details: {}", look.line()));
+        console.note(&format!("  details: {}", details(one).line()));
     }
     if refailed.len() > FEW {
         let list = command!("operation show {operation} --outcomes --each");
         console.note(&format!("  list all failures: {}", list.line()));
+    }
+}
+
+fn details(failed: &ItemFate) -> Command {
+    match failed.dead_letter_id {
+        Some(letter) => command!("dlq show {letter}"),
+        None => command!("message show {}", failed.message_id),
     }
 }
 
@@ -103,7 +106,7 @@ pub async fn report(context: &mut Context<'_>, operation: &Operation, id: Uuid, 
     context.console.emit(&KIND, &groups, None, &summary)?;
     context.console.note(&result);
     if let Some(first) = groups.iter().map(|group| &group.first).find(|first| first.fate.refailed()) {
-        context.next_step("see the first failure", &command!("message show {}", first.message_id));
+        context.next_step("see the first failure", &details(first));
     }
     if fates.contains_key(&Fate::MaybeDeleted) {
         context.console.note(

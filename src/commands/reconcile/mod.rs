@@ -12,7 +12,7 @@ use self::ledger::LedgerFlags;
 use crate::changes::bulk::pace::parse_percent;
 use crate::changes::{self, OneStep, Prompt, check_expected, warn_of_unused};
 use crate::commands::running_alone::AloneFlags;
-use crate::commands::saga::sources::SagaFlags;
+use crate::commands::saga::sources::{SagaFlags, Source};
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult};
 use crate::domain::saga::Definition;
@@ -85,7 +85,10 @@ enum Intent {
 
 impl Reconcile {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definition = SagaFlags::from(self.name.as_str()).definitions(context)?.swap_remove(0);
+        let definition = SagaFlags::from(self.name.as_str())
+            .definitions(context, Some(Source::Configured))
+            .await?
+            .swap_remove(0);
         let apply = self.apply && !self.change.dry_run;
         let why = if apply { Some(changes::reason(context, &self.change)?) } else { None };
         context.console.layout().shown(&report::KIND)?;

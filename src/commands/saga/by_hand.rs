@@ -3,7 +3,7 @@
 use clap::Args;
 use serde_json::json;
 
-use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
+use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition, Source};
 use crate::changes::{self, OneStep};
 use crate::commands::reconcile::refresh_findings;
 use crate::context::Context;
@@ -113,7 +113,7 @@ impl ByHand {
     }
 
     async fn find(&self, context: &mut Context<'_>) -> Result<SagaWithDefinition> {
-        let definitions = self.sagas.definitions_in_fleet(context)?;
+        let definitions = self.sagas.definitions_in_fleet(context, Some(Source::Configured)).await?;
         let (mut found, _, status) =
             sources::find(context, &definitions, &SagaIds::from(self.id.as_str())).await?;
         match found.len() {
@@ -139,7 +139,7 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
     let repair = Repair::named(&repair).ok_or_else(|| {
         Error::schema(format!("this version of whizbang doesn't support the repair '{repair}'"))
     })?;
-    let definitions = SagaFlags::from(name).definitions(context)?;
+    let definitions = SagaFlags::from(name).definitions(context, Some(Source::Configured)).await?;
     let (mut found, ..) = sources::find(context, &definitions, &SagaIds::from(saga_id)).await?;
     let Some(SagaWithDefinition { definition, mut saga }) = found.pop() else {
         return Err(repair::not_one(saga_id, &[]));

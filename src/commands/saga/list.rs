@@ -37,7 +37,7 @@ pub struct List {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions_in_fleet(context)?;
+        let definitions = self.sagas.definitions_in_fleet(context, None).await?;
         let mut collector = PageCollector::new(context, &self.page, "newest")?;
         let (since, until) = (bound("--since", self.since.clone())?, bound("--until", self.until.clone())?);
         let (mut matched, mut odd, mut undated) = (0_u64, 0_u64, 0_u64);
@@ -103,7 +103,7 @@ pub(super) fn odd_cell(saga: &Saga) -> Cell {
 /// The columns that `saga list` and `saga show` share.
 pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
     [
-        Column::new("saga", "saga name, as defined by [saga.NAME] in the configuration")
+        Column::new("saga", "saga name: NAME in [saga.NAME], or the SagaName of one of the library's sagas")
             .shows(|row| row.kind.clone().into()),
         Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),
@@ -130,7 +130,7 @@ pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
 pub static KIND: Kind<SagaRow<()>> = Kind {
     name: "sagas",
     version: 1,
-    doc: "One saga from the configured query; fields that the query doesn't return are null",
+    doc: "One saga; fields that its query doesn't return are null",
     columns: &columns(),
     id: "saga_id",
     shape: Shape::List,

@@ -28,7 +28,7 @@ pub struct Probe {
 
 impl Probe {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions(context)?;
+        let definitions = self.sagas.definitions(context, Some(sources::Source::Configured)).await?;
         let known = || definitions.iter().flat_map(|definition| &definition.probes);
         if let Some(name) = self.probes.iter().find(|name| !known().any(|probe| probe.name == **name)) {
             return Err(Error::usage(format!("probe '{name}' is not configured for this saga")));

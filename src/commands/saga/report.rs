@@ -57,7 +57,7 @@ struct Tallies {
 
 impl Report {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions(context)?;
+        let definitions = self.sagas.definitions(context, None).await?;
         let mut figures: BTreeMap<String, Tallies> = BTreeMap::new();
         let since = bound("--since", self.since)?;
         let status = sources::each(context, &definitions, |definition, saga, now| {

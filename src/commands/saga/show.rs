@@ -7,14 +7,20 @@ use super::sources::{self, SagaFlags, SagaIds, SagaWithDefinition};
 use super::timeline;
 use crate::context::Context;
 use crate::domain::printed::{Command, command, quote};
-use crate::domain::saga::Standing;
+use crate::domain::saga::library::{self, Progress};
 use crate::domain::saga::steps::{Completion, Step};
 use crate::domain::saga::stuck::Judgement;
+use crate::domain::saga::{Saga, Standing};
 use crate::error::{ExitStatus, Result};
 use crate::flags::ids::status_of_shown;
+use crate::store::ReadTx;
 use crate::store::record::{findings, repairs};
+use crate::store::service::sagas::library::{Item, Tables};
+use crate::store::service::sagas::messages::Items;
 use crate::store::service::{sagas, streams};
 use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
+
+const ITEMS_PER_STATE: i64 = 10;
 
 #[derive(Args, Clone, Debug)]
 pub struct Show {
@@ -26,7 +32,7 @@ pub struct Show {
 
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions(context)?;
+        let definitions = self.sagas.definitions(context, None).await?;
         let (found, unknown, mut status) = sources::find(context, &definitions, &self.ids).await?;
         let (mut rows, mut notes) = (Vec::new(), Vec::new());
         let next = match found.as_slice() {
@@ -100,10 +106,11 @@ async fn load(
                 .store
                 .read(async |tx| {
                     let circumstances = streams::circumstances(tx).await?;
-                    Ok((sagas::messages::of(tx, messages, &saga).await?, circumstances))
+                    Ok((sagas::messages::of(tx, messages, &saga, Items::FirstInTrouble).await?, circumstances))
                 })
                 .await?;
-            entries.extend(timeline::of_messages(&found, &circumstances));
+            let is_running = definition.standing(&saga) == Standing::Running;
+            entries.extend(timeline::of_messages(&found, &circumstances, is_running));
             let left_out = found.left_out.iter();
             notes.extend(left_out.map(|what| format!("{} is shown without {what}", saga.saga_id)));
         }
@@ -115,10 +122,48 @@ async fn load(
     let standing = definition.standing(&saga);
     let judgement = definition.judge(&saga, context.now()).unwrap_or_default();
     let mut saga = saga;
+    let mut items = None;
+    if definition.is_of_library() {
+        let read = async |tx: &mut ReadTx<'_>| {
+            Tables::required(tx).await?.items(tx, &saga.saga_id, ITEMS_PER_STATE).await
+        };
+        let mut found = context.store.read(read).await?;
+        saga.progress = Some(progress(&saga, &found).sentence(Some(context.now())));
+        found.retain(|item| !["completed", "skipped"].contains(&item.state.as_str()));
+        if found.iter().any(|item| item.in_state > ITEMS_PER_STATE) {
+            notes.push(format!("only the first {ITEMS_PER_STATE} items in each state are shown"));
+        }
+        let redactor = context.settings.redactor();
+        found
+            .iter_mut()
+            .filter_map(|item| item.error.as_mut())
+            .for_each(|error| *error = redactor.redact_text(error));
+        items = Some(found);
+    }
+    let next =
+        (definition.is_of_library() && !judgement.reasons.is_empty()).then(|| library::next_step(&saga));
     saga.odd.extend(steps.iter().flatten().flat_map(|step| step.odd.clone()));
     let completion = steps.as_ref().map(|steps| Completion::of(&definition.expected_steps, steps));
-    let details = Details { judgement, completion, steps, timeline: timeline::sorted(entries) };
+    let details = Details { judgement, next, completion, steps, items, timeline: timeline::sorted(entries) };
     Ok((SagaRow { kind: definition.name, saga, standing, details }, complete))
+}
+
+/// Counts the item rows, because the counts in the saga's document may lag. Not every service keeps such rows.
+fn progress(saga: &Saga, items: &[Item]) -> Progress {
+    let documented = Progress::of(&saga.more);
+    let first = |state: &str| items.iter().find(|item| item.state == state);
+    let count = |state| first(state).map_or(0, |item| item.in_state);
+    match items {
+        [] => documented,
+        _ => Progress {
+            total: documented.total,
+            done: count("completed"),
+            failed: count("failed"),
+            skipped: count("skipped"),
+            running: count("running"),
+            running_since: first("running").map(|item| item.since),
+        },
+    }
 }
 
 /// Explains why the saga is stuck, and which tests could not be run.
@@ -131,8 +176,10 @@ fn why(judgement: &Judgement) -> Vec<String> {
 
 pub struct Details {
     judgement: Judgement,
+    next: Option<&'static str>,
     completion: Option<Completion>,
     steps: Option<Vec<Step>>,
+    items: Option<Vec<Item>>,
     timeline: Vec<timeline::Entry>,
 }
 
@@ -143,28 +190,58 @@ const STEPS: &[Field<Step>] = &[
     Column::new("at", "when it reached this state").shows(|step| step.at.into()),
 ];
 
-const fn columns() -> [Field<SagaRow<Details>>; 16] {
-    let common = list::columns::<Details>();
-    let mut columns = [common[0]; 16];
-    let mut at = 0;
-    while at < common.len() {
-        columns[at] = common[at];
-        at += 1;
-    }
-    columns[at] =
-        Column::new("stuck", "why it is stuck, and which tests could not run; empty if it has ended")
-            .lead()
-            .shows(|row| why(&row.details.judgement).into());
-    columns[at + 1] = Column::new("completion", "which steps are done, and which are missing")
-        .shows(|row| row.details.completion.as_ref().and_then(Completion::sentence).into());
-    columns[at + 2] = Column::nested("steps", "its steps, as the configured query returns them", &STEPS)
-        .shows(|row| row.details.steps.as_ref().map(|steps| Rows::of(STEPS, steps)).into());
-    columns[at + 3] = Column::nested(
+const ITEMS: &[Field<Item>] = &[
+    Column::new("item", "its identifier").shows(|item| item.identifier.clone().into()),
+    Column::new("state", "pending, running or failed").shows(|item| item.state.clone().into()),
+    Column::new("since", "when it last changed").shows(|item| item.since.into()),
+    Column::new("stream_id", "its stream").wide().shows(|item| item.stream_id.into()),
+    Column::new("error", "its error, redacted").below().shows(|item| item.error.clone().into()),
+];
+
+/// The columns that follow those of `saga list`.
+const DETAILS: [Field<SagaRow<Details>>; 7] = [
+    Column::new("stuck", "why it is stuck, and which tests could not run; empty if it has ended")
+        .lead()
+        .shows(|row| why(&row.details.judgement).into()),
+    Column::new("next", "what to do; only for the library's sagas that are stuck")
+        .lead()
+        .labelled("What to do")
+        .shows(|row| row.details.next.into()),
+    Column::new("completion", "which steps are done, and which are missing")
+        .shows(|row| row.details.completion.as_ref().and_then(Completion::sentence).into()),
+    Column::nested(
+        "problems",
+        "its unrecovered dead letters and blocking messages, including those of its items",
+        &timeline::PROBLEMS,
+    )
+    .shows(|row| {
+        let problems: Vec<_> = row.details.timeline.iter().filter(|entry| entry.command.is_some()).collect();
+        (!problems.is_empty()).then(|| Rows::of(timeline::PROBLEMS, problems)).into()
+    }),
+    Column::nested(
+        "items",
+        "the first of its unfinished and failed items; only for the library's sagas",
+        &ITEMS,
+    )
+    .shows(|row| row.details.items.as_ref().map(|items| Rows::of(ITEMS, items)).into()),
+    Column::nested("steps", "its steps, as the configured query returns them", &STEPS)
+        .shows(|row| row.details.steps.as_ref().map(|steps| Rows::of(STEPS, steps)).into()),
+    Column::nested(
         "timeline",
         "its history, oldest first: its row, steps, messages, findings and repairs",
         &timeline::COLUMNS,
     )
-    .shows(|row| Rows::of(timeline::COLUMNS, &row.details.timeline).into());
+    .shows(|row| Rows::of(timeline::COLUMNS, &row.details.timeline).into()),
+];
+
+const fn columns() -> [Field<SagaRow<Details>>; 19] {
+    let common = list::columns::<Details>();
+    let mut columns = [common[0]; 19];
+    let mut at = 0;
+    while at < columns.len() {
+        columns[at] = if at < common.len() { common[at] } else { DETAILS[at - common.len()] };
+        at += 1;
+    }
     columns
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use clap::Args;
+use clap::{Args, ValueEnum};
 
 use crate::context::Context;
 use crate::domain::saga::{Definition, Saga};
@@ -11,11 +11,11 @@ use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::ids::text_of;
 use crate::input::ids::{Entry, entries};
-use crate::store::service::sagas;
+use crate::store::service::sagas::{self, library};
 
 #[derive(Args, Clone, Debug, Default)]
 pub struct SagaFlags {
-    /// Only sagas of this kind, as named by a `[saga.NAME]` section in the configuration
+    /// Only sagas with this name: that of a `[saga.NAME]` section, or a SagaName of the library
     #[arg(long = "saga", value_name = "NAME")]
     names: Vec<String>,
 }
@@ -26,12 +26,30 @@ impl From<&str> for SagaFlags {
     }
 }
 
+/// Where a kind of saga is defined.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum Source {
+    /// In the configuration file
+    Configured,
+    /// By Whizbang.Sagas, and not in the configuration file
+    Library,
+}
+
 impl SagaFlags {
-    /// Returns the named kinds, or all configured kinds if none is named.
-    pub fn definitions(&self, context: &Context<'_>) -> Result<Vec<Definition>> {
-        let known = &context.settings.sagas.known("which sagas there are")?.value;
-        if known.is_empty() {
-            let error = Error::config("no sagas are configured");
+    /// Returns the named kinds, or all kinds if none is named. Only configured kinds can be probed and repaired.
+    pub async fn definitions(
+        &self,
+        context: &mut Context<'_>,
+        only: Option<Source>,
+    ) -> Result<Vec<Definition>> {
+        let known = self.known(context, only).await?;
+        let has_library = only != Some(Source::Configured) && context.settings.library_sagas.value;
+        if known.is_empty() && only != Some(Source::Library) {
+            let error = Error::config(if has_library {
+                "no sagas are configured, and none of the library's were found"
+            } else {
+                "no sagas are configured"
+            });
             return Err(match &context.settings.profile {
                 Some(profile) => error.hint(format!(
                     "add a [saga.NAME] section for profile {}; see docs/sagas.md",
@@ -42,32 +60,66 @@ impl SagaFlags {
                 ),
             });
         }
-        if self.names.is_empty() {
-            return Ok(known.clone());
+        if let Some(name) =
+            self.names.iter().find(|name| known.iter().all(|definition| definition.name != **name))
+        {
+            let names: Vec<_> = known.iter().map(|definition| definition.name.as_str()).collect();
+            let error = Error::usage(format!(
+                "saga '{name}' is not configured{}",
+                if has_library { " or found" } else { "" }
+            ));
+            return Err(if names.is_empty() {
+                error
+            } else {
+                error.hint(format!("choose one of: {}", names.join(", ")))
+            });
         }
-        let find = |name: &String| {
-            known.iter().find(|definition| definition.name == *name).cloned().ok_or_else(|| {
-                let names: Vec<_> = known.iter().map(|definition| definition.name.as_str()).collect();
-                Error::usage(format!("saga '{name}' is not configured"))
-                    .hint(format!("choose one of: {}", names.join(", ")))
-            })
-        };
-        let mut definitions = self.names.iter().map(find).collect::<Result<Vec<_>>>()?;
-        definitions.sort_by(|a, b| a.name.cmp(&b.name));
-        definitions.dedup_by(|a, b| a.name == b.name);
-        Ok(definitions)
+        Ok(self.named(known))
     }
 
     /// Like `definitions`, but in a fleet a missing kind is no error, because services have different sagas or none.
-    pub fn definitions_in_fleet(&self, context: &mut Context<'_>) -> Result<Vec<Definition>> {
+    pub async fn definitions_in_fleet(
+        &self,
+        context: &mut Context<'_>,
+        only: Option<Source>,
+    ) -> Result<Vec<Definition>> {
         if context.fleet_member().is_none() {
-            return self.definitions(context);
+            return self.definitions(context, only).await;
         }
-        let mut known = context.settings.sagas.known("which sagas there are")?.value.clone();
-        known.retain(|definition| self.names.is_empty() || self.names.contains(&definition.name));
+        let known = self.named(self.known(context, only).await?);
         if known.is_empty() {
             context.console.warn("skipped because no matching saga is configured for this profile");
         }
+        Ok(known)
+    }
+
+    fn named(&self, mut known: Vec<Definition>) -> Vec<Definition> {
+        known.retain(|definition| self.names.is_empty() || self.names.contains(&definition.name));
+        known
+    }
+
+    /// The configured kinds, followed by the library's.
+    async fn known(&self, context: &mut Context<'_>, only: Option<Source>) -> Result<Vec<Definition>> {
+        let mut known = context.settings.sagas.known("which sagas there are")?.value.clone();
+        let is_configured = |name: &String| known.iter().any(|definition| definition.name == *name);
+        let has_all = !self.names.is_empty() && self.names.iter().all(is_configured);
+        let mut found = Vec::new();
+        if context.settings.library_sagas.value && only != Some(Source::Configured) && !has_all {
+            match context.store.read(async |tx| library::definitions(tx, &known, None).await).await? {
+                Ok(library)
+                    if known.is_empty()
+                        && library.definitions.is_empty()
+                        && !library.unreadable.is_empty() =>
+                {
+                    context.warn_of_schema();
+                }
+                Ok(library) => found = library.definitions,
+                Err(error) if known.is_empty() || only.is_some() => return Err(error),
+                Err(error) => context.console.warn(&error.with_causes()),
+            }
+        }
+        known.retain(|_| only != Some(Source::Library));
+        known.extend(found);
         Ok(known)
     }
 }

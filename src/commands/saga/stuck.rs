@@ -8,13 +8,13 @@ use serde_json::json;
 
 use super::list::odd_cell;
 use super::pages::{PageCollector, Place};
-use super::sources::{self, SagaFlags};
+use super::sources::{self, SagaFlags, Source};
 use crate::commands::listing::PageFlags;
 use crate::context::Context;
 use crate::domain::invariant::RepairPolicy;
 use crate::domain::printed::{command, quote};
 use crate::domain::saga::stuck::{Judgement, Test};
-use crate::domain::saga::{Definition, Saga, Standing};
+use crate::domain::saga::{Definition, Saga, Standing, library};
 use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::view::{Cell, Column, Kind, Shape, Summary};
@@ -23,6 +23,9 @@ use crate::view::{Cell, Column, Kind, Shape, Summary};
 pub struct Stuck {
     #[command(flatten)]
     sagas: SagaFlags,
+    /// Only the configured sagas, or only the library's
+    #[arg(long, value_enum, value_name = "SOURCE")]
+    source: Option<Source>,
     /// Only sagas that fail this test: too old, no progress, or in a dead-end state
     #[arg(long = "test", value_name = "TEST",
           value_parser = PossibleValuesParser::new(Test::ALL.map(Test::name)))]
@@ -48,7 +51,7 @@ struct Counts {
 
 impl Stuck {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
-        let definitions = self.sagas.definitions_in_fleet(context)?;
+        let definitions = self.sagas.definitions_in_fleet(context, self.source).await?;
         let mut collector = PageCollector::new(context, &self.page, "stuck")?;
         let mut counts = Counts::default();
         let status = sources::each(context, &definitions, |definition, saga, now| {
@@ -57,7 +60,8 @@ impl Stuck {
             if let Some(judgement) = judgement.filter(|judgement| self.passes(judgement)) {
                 counts.odd += u64::from(!saga.odd.is_empty());
                 let place = place(definition, &saga, &judgement);
-                collector.take(place, StuckSaga { kind: definition.name.clone(), saga, judgement });
+                let next = definition.is_of_library().then(|| library::next_step(&saga));
+                collector.take(place, StuckSaga { kind: definition.name.clone(), saga, judgement, next });
             }
         })
         .await?;
@@ -172,6 +176,7 @@ pub struct StuckSaga {
     kind: String,
     saga: Saga,
     judgement: Judgement,
+    next: Option<&'static str>,
 }
 
 fn test_names(tests: impl Iterator<Item = Test>) -> Cell {
@@ -183,13 +188,13 @@ pub static KIND: Kind<StuckSaga> = Kind {
     version: 1,
     doc: "One unfinished saga that at least one test reports as stuck",
     columns: &[
-        Column::new("saga", "saga name, as defined by [saga.NAME] in the configuration")
+        Column::new("saga", "saga name: NAME in [saga.NAME], or the SagaName of one of the library's sagas")
             .shows(|row| row.kind.clone().into()),
         Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),
         Column::new(
             "tests",
-            "the tests it fails: age (past its deadline, or past the SLA without progress), progress (none for too long), state (a dead end)",
+            "the tests it fails: age (past its deadline, or past the SLA without progress), progress (none for too long), state (a dead end, abandoned, or without a watchdog)",
         )
         .wide().shows(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
         Column::new("since", "when it became stuck").spare_last().shows(|row| row.judgement.since().into()),
@@ -209,6 +214,7 @@ pub static KIND: Kind<StuckSaga> = Kind {
         Column::new("odd", "values in its row that could not be read").shows(|row| odd_cell(&row.saga)),
         Column::new("why", "why it is stuck").whole()
             .shows(|row| Cell::List(row.judgement.reasons.iter().map(|reason| reason.why.clone()).collect())),
+        Column::new("next", "what to do; only for the library's sagas").whole().shows(|row| row.next.into()),
     ],
     id: "saga_id",
     shape: Shape::List,

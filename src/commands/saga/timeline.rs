@@ -3,8 +3,10 @@
 use uuid::Uuid;
 
 use crate::commands::stream::show::explained;
-use crate::domain::diagnosis::Circumstances;
+use crate::domain::diagnosis::{Circumstances, cause};
 use crate::domain::finding::{Finding, FindingChange};
+use crate::domain::printed::{Command, command};
+use crate::domain::replay::choice::unrecovered;
 use crate::domain::saga::Saga;
 use crate::domain::saga::repair::RecordedRepair;
 use crate::domain::saga::steps::Step;
@@ -27,6 +29,8 @@ pub struct Entry {
     /// The id to give to `message show` and to commands that change the message.
     pub message_id: Option<Uuid>,
     pub dead_letter_id: Option<Uuid>,
+    /// The command that helps, if this is a problem.
+    pub command: Option<String>,
 }
 
 impl Entry {
@@ -50,6 +54,13 @@ pub(super) const COLUMNS: &[Field<Entry>] = &[
     Column::new("detail", "details such as a state, a type or the first line of an error")
         .whole()
         .shows(|entry| (!entry.detail.is_empty()).then_some(entry.detail.as_str()).into()),
+];
+
+pub(super) const PROBLEMS: &[Field<Entry>] = &[
+    Column::new("at", "when it was stored or dead-lettered").shows(|entry| entry.at.into()),
+    Column::new("what", "outbox, inbox, perspective or dead letter").shows(|entry| entry.what.into()),
+    Column::new("detail", "its type, state and error").below().shows(|entry| entry.detail.clone().into()),
+    Column::new("command", "the command that helps").whole().shows(|entry| entry.command.clone().into()),
 ];
 
 /// Sorts oldest first. Entries without a time come last.
@@ -107,9 +118,27 @@ pub fn of_repairs(repairs: &[RecordedRepair]) -> Vec<Entry> {
     repairs.iter().flat_map(entries).collect()
 }
 
-pub fn of_messages(messages: &SagaMessages, circumstances: &Circumstances) -> Vec<Entry> {
-    let entries = messages.entries.iter().map(|entry| of_message(entry, circumstances));
+pub fn of_messages(messages: &SagaMessages, circumstances: &Circumstances, is_running: bool) -> Vec<Entry> {
+    let entries = messages.entries.iter().map(|entry| Entry {
+        command: remedy(entry, circumstances, is_running).map(|command| command.line()),
+        ..of_message(entry, circumstances)
+    });
     entries.chain(messages.events.iter().map(of_event)).collect()
+}
+
+/// The command for a message that holds the saga up. A replay is suggested only while the saga waits for it.
+fn remedy(entry: &streams::Entry, circumstances: &Circumstances, is_running: bool) -> Option<Command> {
+    match entry.what.as_ref()?.as_read()? {
+        EntryContent::DeadLetter(letter) if !unrecovered(letter) => None,
+        EntryContent::DeadLetter(letter) if is_running => Some(command!("replay {}", letter.dead_letter_id)),
+        EntryContent::DeadLetter(letter) => Some(command!("dlq show {}", letter.dead_letter_id)),
+        EntryContent::Row(facts) => {
+            let cause = cause(facts, circumstances);
+            let is_trouble = cause.stalls() || cause.needs_attention() && facts.row.status.is_failed();
+            is_trouble
+                .then(|| command!("stream blocked {} --table {}", entry.message_id, facts.row.table.name()))
+        }
+    }
 }
 
 fn of_event(event: &Event) -> Entry {
@@ -127,6 +156,8 @@ fn of_message(entry: &streams::Entry, circumstances: &Circumstances) -> Entry {
         Some(Decoded::Read(EntryContent::Row(facts))) => {
             let row = &facts.row;
             let name = row.message_type.as_deref().or(row.perspective_name.as_deref()).unwrap_or_default();
+            let state =
+                if row.is_waiting_tick() && state == "retry-scheduled" { "waiting normally" } else { &state };
             let (name, error) = (short_type(name), error(row.error.as_deref()));
             let detail = format!("{name}, {state}, {}{error}", counted(row.attempts, "attempt", "attempts"));
             Entry::new(Some(row.created_at), row.table.name(), detail)

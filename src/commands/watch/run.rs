@@ -61,7 +61,7 @@ impl Watch {
     }
 
     fn options(self, context: &Context<'_>) -> CheckOptions {
-        CheckOptions { streams: WORST, ..CheckOptions::of(context, self.min_attempts) }
+        CheckOptions { streams: WORST, for_people: true, ..CheckOptions::of(context, self.min_attempts) }
     }
 
     async fn stream(self, context: &mut Context<'_>) -> Result<ExitStatus> {

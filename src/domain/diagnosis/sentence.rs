@@ -133,6 +133,9 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
             "has no attempts left and will be dead-lettered when it is next claimed, unless the service allows more attempts"
                 .to_owned()
         }
+        Cause::RetryScheduled(at) if facts.row.is_waiting_tick() => {
+            format!("is the next tick of a saga's watchdog, which is normal; it runs {}", at.relative_to(now))
+        }
         Cause::RetryScheduled(at) if never_tried(facts) => {
             format!("is scheduled to run {}", at.relative_to(now))
         }

@@ -2,7 +2,7 @@
 //! more.
 
 use super::Standing;
-use crate::domain::change::Objection;
+use crate::domain::change::{Objection, Planned};
 
 /// The flag for messages of sagas that are closed, or may be.
 pub const INCLUDE_CLOSED_SAGAS: &str = "--include-closed-sagas";
@@ -14,6 +14,21 @@ pub struct MessageSaga {
     pub saga_id: String,
     /// Where it stands, or why that could not be read.
     pub standing: Result<Standing, String>,
+}
+
+/// The sagas of one message.
+#[derive(Clone, Debug, Default)]
+pub struct MessageSagas {
+    pub configured: Vec<MessageSaga>,
+    /// About the library's sagas that are not configured. Nobody asked for a refusal there.
+    pub warnings: Vec<String>,
+}
+
+impl MessageSagas {
+    pub fn add_to<F>(&self, item: &mut Planned<F>) {
+        item.objections.extend(self.configured.iter().filter_map(MessageSaga::objection));
+        item.warnings.extend(self.warnings.iter().cloned());
+    }
 }
 
 impl MessageSaga {

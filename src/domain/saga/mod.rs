@@ -1,11 +1,12 @@
 //! Sagas: their configured definition and their progress.
 //!
-//! A service keeps sagas in its own tables, so everything comes from a configured query. Only the id column is
-//! required, and whatever depends on a missing column is unknown.
+//! A service keeps sagas in its own tables, so everything comes from a query, which is configured or built in. Only the
+//! id column is required, and whatever depends on a missing column is unknown.
 
 pub mod call;
 pub mod closed;
 pub mod ledger;
+pub mod library;
 pub mod repair;
 pub mod report;
 pub mod row;
@@ -23,10 +24,10 @@ use super::tools::json_path::WhereClause;
 pub use self::row::{Row, Saga};
 
 /// A kind of saga, as `[saga.NAME]` of the configuration defines it.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Definition {
     pub name: String,
-    /// The query that returns one row per saga.
+    /// The query that returns one row per saga. For the library's sagas, it is empty until their tables are found.
     pub query: String,
     /// The timeout of each query. `None` uses the general statement timeout.
     pub timeout: Option<Duration>,
@@ -69,6 +70,8 @@ pub enum Messages {
     Stream,
     /// Messages with the saga's id at this metadata path, which is never empty.
     Metadata(Vec<String>),
+    /// Messages in the stream of one of the library's sagas, or in the stream of one of its items.
+    Items,
 }
 
 impl FromStr for Messages {

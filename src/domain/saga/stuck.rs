@@ -69,6 +69,9 @@ impl Definition {
         self.judge_age(saga, now, &mut judgement);
         self.judge_progress(saga, now, &mut judgement);
         self.judge_state(saga, standing, &mut judgement);
+        if self.is_of_library() {
+            super::library::judge(saga, now, &mut judgement);
+        }
         Some(judgement)
     }
 

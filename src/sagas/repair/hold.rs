@@ -58,7 +58,7 @@ pub async fn look(
         );
         return refused("messages-unknown", why);
     };
-    let found = messages::of(tx, of, saga).await?;
+    let found = messages::of(tx, of, saga, messages::Items::All).await?;
     if !found.whole {
         let left_out = found.left_out.first().cloned().unwrap_or_default();
         return refused(

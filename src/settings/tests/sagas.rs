@@ -76,7 +76,7 @@ fn a_saga_may_hold_for_some_profiles_only() {
 #[test]
 fn saga_errors_name_their_line() {
     for (text, expected) in [
-        ("[saga.a]\nsla = '5m'", "line 1: saga.a has no query"),
+        ("[saga.a]\nterminal = ['DONE']", "line 1: saga.a has no query"),
         ("[saga.a]\nquery = 'q'\nqery = 'q'", "line 3: unknown key `saga.a.qery`, expected one of `query`, "),
         ("[saga.a]\nquery = 'q'\nsla = 'soon'", "line 3: saga.a.sla: not a duration"),
         (

@@ -6,15 +6,17 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::repairs;
-use crate::domain::saga::closed::MessageSaga;
+use crate::domain::saga::closed::{MessageSaga, MessageSagas};
+use crate::domain::saga::library::ABANDONED;
 use crate::domain::saga::repair::Repair;
 use crate::domain::saga::{Definition, Messages, Standing};
 use crate::domain::tools::ids::parse_uuid;
-use crate::error::Result;
+use crate::error::{Error, Result};
 use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::statement;
 use crate::store::service::configured::unanswered;
 use crate::store::service::sagas;
+use crate::store::service::sagas::library::{self, Owner};
 
 queries! {
     // The text at a path in the metadata of dead letters. Those without one are omitted.
@@ -28,24 +30,51 @@ queries! {
         needs: ["wh_dead_letters"];
 }
 
-/// Maps dead letters, each given with its stream, to their sagas. Those without a configured saga are omitted.
+/// Which sagas to look for.
+#[derive(Clone, Copy)]
+pub struct Sought<'d> {
+    pub configured: &'d [Definition],
+    /// Also look for the library's sagas that are not configured.
+    pub library: bool,
+    /// Report a kind of saga whose query fails as unknown, instead of failing.
+    pub may_be_unknown: bool,
+}
+
+/// Maps dead letters, each given with its stream, to their sagas. Those without a saga are omitted.
 ///
-/// If a configured query fails, [`unanswered`] describes the error. With `may_be_unknown`, that kind of saga is
-/// reported as unknown instead, and the transaction continues.
+/// If a configured query fails, [`unanswered`] describes the error.
 pub async fn of_letters(
     tx: &mut ReadTx<'_>,
-    definitions: &[Definition],
+    Sought { configured: definitions, library, may_be_unknown }: Sought<'_>,
     letters: &[(Uuid, Option<Uuid>)],
-    may_be_unknown: bool,
-) -> Result<BTreeMap<Uuid, Vec<MessageSaga>>> {
-    let mut of: BTreeMap<Uuid, Vec<MessageSaga>> = BTreeMap::new();
+) -> Result<BTreeMap<Uuid, MessageSagas>> {
+    let mut of: BTreeMap<Uuid, MessageSagas> = BTreeMap::new();
     // The list is empty when there are only projection items, for example, which never depend on a saga.
     if letters.is_empty() {
         return Ok(of);
     }
+    let owners = match library || definitions.iter().any(Definition::is_of_library) {
+        true => library_owners(tx, letters).await?,
+        false => Ok(Owners::new()),
+    };
+    if library {
+        for (letter, warning) in library_warnings(&owners, definitions, letters) {
+            of.entry(letter).or_default().warnings.push(warning);
+        }
+    }
     for definition in definitions {
         let keys = match &definition.messages {
             None => continue,
+            Some(Messages::Items) => {
+                let streams = letters.iter().filter_map(|(id, stream)| Some((*id, (*stream)?)));
+                match &owners {
+                    Ok(owners) => streams
+                        .filter_map(|(id, stream)| Some((id, owners.get(&stream)?.saga_id.clone())))
+                        .collect(),
+                    // Any of the streams may be an item's, so they are all unknown.
+                    Err(_) => streams.map(|(id, stream)| (id, stream.to_string())).collect(),
+                }
+            }
             Some(Messages::Stream) => {
                 letters.iter().filter_map(|(id, stream)| Some((*id, (*stream)?.to_string()))).collect()
             }
@@ -55,7 +84,11 @@ pub async fn of_letters(
         ids.sort_unstable();
         ids.dedup();
         // Run the query even without ids, so that a broken one is noticed with the first messages.
-        let standings = match standings(tx, definition, &ids).await? {
+        let standings = match &owners {
+            Err(error) if definition.is_of_library() => Err(Error::new(error.status(), error.with_causes())),
+            _ => standings(tx, definition, &ids).await?,
+        };
+        let standings = match standings {
             Err(error) if !may_be_unknown => {
                 let unknown = "which sagas are closed (their messages must not run again)";
                 return Err(unanswered(error, unknown, &format!("[saga.{}]", definition.name)));
@@ -72,10 +105,54 @@ pub async fn of_letters(
                 Err(why) => Err(why.clone()),
             };
             let saga = definition.name.clone();
-            of.entry(letter).or_default().push(MessageSaga { saga, saga_id, standing });
+            of.entry(letter).or_default().configured.push(MessageSaga { saga, saga_id, standing });
         }
     }
     Ok(of)
+}
+
+/// The library's sagas, by stream.
+type Owners = BTreeMap<Uuid, Owner>;
+
+async fn library_owners(tx: &mut ReadTx<'_>, letters: &[(Uuid, Option<Uuid>)]) -> Result<Result<Owners>> {
+    let streams = letters.iter().filter_map(|(_, stream)| *stream).collect();
+    let owners =
+        library::with_tables(tx, Some(library::QUICK), async |tx, tables| tables.owners(tx, streams).await)
+            .await?;
+    Ok(owners.map(|owners| owners.into_iter().map(|owner| (owner.stream_id, owner)).collect()))
+}
+
+/// Warns about each dead letter whose saga has ended or was abandoned, unless that saga is configured.
+fn library_warnings(
+    owners: &Result<Owners>,
+    configured: &[Definition],
+    letters: &[(Uuid, Option<Uuid>)],
+) -> Vec<(Uuid, String)> {
+    let warning = |stream: Uuid| {
+        let Owner { name, saga_id, state, .. } = match owners {
+            Ok(owners) => {
+                owners.get(&stream).filter(|owner| configured.iter().all(|own| own.name != owner.name))?
+            }
+            Err(error) => {
+                return Some(format!(
+                    "can't tell whether it belongs to a saga that has ended: {}",
+                    error.with_causes()
+                ));
+            }
+        };
+        match state.as_deref()? {
+            ABANDONED => {
+                Some(format!("its saga ({name} {saga_id}) was abandoned, and must be re-driven to finish"))
+            }
+            state if Definition::of_library(name.clone()).terminal.iter().any(|ended| ended == state) => {
+                Some(format!(
+                    "its saga ({name} {saga_id}) has already ended as {state}, and no longer expects this message"
+                ))
+            }
+            _ => None,
+        }
+    };
+    letters.iter().filter_map(|(letter, stream)| Some((*letter, warning((*stream)?)?))).collect()
 }
 
 #[derive(FromRow)]

@@ -6,6 +6,7 @@ use std::fmt::Write;
 use sqlx::FromRow;
 
 use super::campaigns::RELEASE;
+use super::sagas::library;
 use crate::domain::invariant::{Invariant, Query};
 use crate::domain::saga::Definition;
 use crate::domain::saga::call::{Call, Callee};
@@ -224,6 +225,18 @@ pub fn configured_sql<'a>(sagas: &'a [Definition], invariants: &'a [Invariant]) 
 /// The service's tables can't be read in this transaction afterwards.
 pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Result<Vec<Privilege>> {
     let doing = "read the privileges";
+    // needed.sql lists the tables with the library's prefix, but a read model may have any name.
+    let models = library::read_models(tx).await?.into_iter().filter(|model| !model.name.starts_with("wh_"));
+    let schema = tx.capabilities().service.clone();
+    let models = models.map(|model| Privilege {
+        verb: READ.to_owned(),
+        kind: "table".to_owned(),
+        object: format!("{}.{}", quoted(&schema), quoted(&model.name)),
+        schema: schema.clone(),
+        privilege: "SELECT".to_owned(),
+        held: model.granted,
+    });
+    let models: Vec<Privilege> = models.collect();
     // With an empty search path, the catalog prints every name with its schema (facts §6.36).
     tx.control(doing, "SET LOCAL search_path = pg_catalog").await?;
     let needs = needs(tx.capabilities().dead_letters());
@@ -239,6 +252,7 @@ pub async fn needed(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Re
         .bind(column(|need| need.2))
         .bind(column(|need| need.3));
     let mut privileges: Vec<Privilege> = tx.rows(doing, needed).await?;
+    privileges.extend(models);
     if !configured.is_empty() {
         let (verbs, sql): (Vec<String>, Vec<String>) =
             configured.iter().map(|&(verb, sql)| (verb.to_owned(), sql.to_owned())).unzip();

@@ -55,7 +55,9 @@ const NO_OPERATIONS: &str =
 
 /// Shapes that have no rows if the schema lacks their table or the role may not read it: the shape, its table, and the
 /// columns that statements read.
-const OPTIONAL: [(&str, &str, &str); 6] = [
+const OPTIONAL: [(&str, &str, &str); 8] = [
+    ("emission_claims", "wh_unique_emission_claims", "NULL::text AS claim_key"),
+    ("perspective_registry", "wh_perspective_registry", "NULL::text AS table_name"),
     (
         "purge_markers",
         "wh_stream_purge_markers",

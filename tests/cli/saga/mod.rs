@@ -8,6 +8,7 @@ use crate::support::era::Era;
 use crate::support::row::time;
 
 mod complete;
+mod library;
 mod list;
 mod probe;
 pub mod repair;

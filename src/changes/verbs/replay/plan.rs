@@ -20,14 +20,13 @@ use crate::domain::replay::objections::{Rules, objections, overtaken, warnings};
 use crate::domain::replay::order::{LaterRan, ran};
 use crate::domain::replay::placement::{FormerPlace, Place, Unplaced, place};
 use crate::domain::replay::restore::{Restoration, restoration};
-use crate::domain::saga::Definition;
-use crate::domain::saga::closed::MessageSaga;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::tables::table_name;
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, Result};
 use crate::store::ReadTx;
+use crate::store::record::closed_sagas::Sought;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::dead_letters::UnreadableLetter;
 use crate::store::service::replay_facts::{self, Surroundings};
@@ -88,7 +87,7 @@ pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     options: &Options,
-    sagas: &[Definition],
+    sagas: Sought<'_>,
     habits: &RefCell<BTreeMap<String, Habits>>,
 ) -> Result<Vec<Planned<Item>>> {
     let (found, choices) = resolve(tx, ids, options).await?;
@@ -122,7 +121,7 @@ pub async fn plan(
             .map(|(known, name)| (name, known)),
     );
     let retention = service_settings::stuck_inbox_retention(tx).await?;
-    let sagas = super::sagas::of(tx, sagas, options, letters()).await?;
+    let sagas = super::sagas::of(tx, sagas, letters()).await?;
     let by_service = tx.capabilities().recovery().follows_message
         && letters().any(|letter| replay_table(letter) == Some(WorkTable::Inbox));
     let service_takes_inbox = by_service && !instances::live(tx).await?.is_empty();
@@ -170,10 +169,10 @@ pub async fn plan(
         }
         let twice = *first.entry((replay_table(letter), letter.source_id)).or_insert(named);
         let rival = found.unreadable.iter().find(|odd| odd.source_id == letter.source_id).map(unknown_rival);
-        let sagas: Vec<&MessageSaga> = sagas.get(&letter.dead_letter_id).into_iter().flatten().collect();
+        let sagas = sagas.get(&letter.dead_letter_id);
         let mut item = planner.judge(named, choice, (twice != named).then_some(twice))?;
         item.objections.extend(rival);
-        item.objections.extend(sagas.into_iter().filter_map(MessageSaga::objection));
+        sagas.into_iter().for_each(|sagas| sagas.add_to(&mut item));
         planned.push(item);
     }
     planner.place(&mut planned);
@@ -353,7 +352,7 @@ impl Planner<'_> {
                     item.objections.extend(overtaken(known.facts.place));
                 }
                 if item.objections.iter().all(|objection| objection.flag.is_some()) {
-                    item.warnings = warnings(&known.facts, &known.restoration, self.rules);
+                    item.warnings.extend(warnings(&known.facts, &known.restoration, self.rules));
                     // Warn that a message may run twice even if `--again` allows it.
                     let ran = item
                         .objections

@@ -9,12 +9,12 @@ use super::plan::stream_of;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::replay_table;
 use crate::domain::saga::Definition;
-use crate::domain::saga::closed::MessageSaga;
+use crate::domain::saga::closed::MessageSagas;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::settings::Settings;
 use crate::store::ReadTx;
-use crate::store::record::closed_sagas;
+use crate::store::record::closed_sagas::{self, Sought};
 
 /// Returns the saga definitions to check against. An unreadable configuration is an error, unless closed sagas are
 /// included.
@@ -31,13 +31,12 @@ pub(super) fn guarded<'s>(settings: &'s Settings, options: &Options) -> Result<&
 /// unless closed sagas are included; then it is reported as unknown.
 pub(super) async fn of(
     tx: &mut ReadTx<'_>,
-    sagas: &[Definition],
-    options: &Options,
+    sought: Sought<'_>,
     letters: impl Iterator<Item = &DeadLetter>,
-) -> Result<BTreeMap<Uuid, Vec<MessageSaga>>> {
+) -> Result<BTreeMap<Uuid, MessageSagas>> {
     let letters = letters.filter(|letter| replay_table(letter) != Some(WorkTable::Perspective));
     let letters: BTreeMap<Uuid, Option<Uuid>> =
         letters.map(|letter| (letter.dead_letter_id, stream_of(letter))).collect();
     let letters: Vec<(Uuid, Option<Uuid>)> = letters.into_iter().collect();
-    closed_sagas::of_letters(tx, sagas, &letters, options.overrides.include_closed_sagas).await
+    closed_sagas::of_letters(tx, sought, &letters).await
 }

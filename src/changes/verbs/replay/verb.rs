@@ -22,6 +22,7 @@ use crate::domain::tools::duration::exact;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
 use crate::store::record::bulk::Members;
+use crate::store::record::closed_sagas::Sought;
 use crate::store::record::operations;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::notify::Notified;
@@ -37,6 +38,7 @@ pub struct Replaying {
     options: Options,
     /// Messages of closed sagas of these kinds are not replayed.
     sagas: Vec<Definition>,
+    library_sagas: bool,
     /// The usual column values of each message type, sampled once and reused by later chunks.
     habits: RefCell<BTreeMap<String, Habits>>,
     /// The service's number of partitions, cached on first use.
@@ -68,7 +70,13 @@ impl Replaying {
     pub fn new(options: Options, settings: &Settings) -> Result<Self> {
         let sagas = sagas::guarded(settings, &options)?;
         let sagas = sagas.iter().filter(|saga| saga.messages.is_some()).cloned().collect();
-        Ok(Self { options, sagas, habits: RefCell::default(), partitions: Cell::new(None) })
+        Ok(Self {
+            options,
+            sagas,
+            library_sagas: settings.library_sagas.value,
+            habits: RefCell::default(),
+            partitions: Cell::new(None),
+        })
     }
 }
 
@@ -111,7 +119,9 @@ impl Verb for Replaying {
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {
-        plan(tx, ids, &self.options, &self.sagas, &self.habits).await
+        let may_be_unknown = self.options.overrides.include_closed_sagas;
+        let sagas = Sought { configured: &self.sagas, library: self.library_sagas, may_be_unknown };
+        plan(tx, ids, &self.options, sagas, &self.habits).await
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.

@@ -29,6 +29,7 @@ pub enum Listing {
     FailingMessages,
     FailedCompensations,
     StuckSagas,
+    LibrarySagas,
     Findings,
 }
 
@@ -41,6 +42,7 @@ impl Listing {
             "poison" => Self::FailingMessages,
             "compensation-failed" => Self::FailedCompensations,
             "stuck-sagas" => Self::StuckSagas,
+            "library-sagas" => Self::LibrarySagas,
             "invariants" => Self::Findings,
             _ => return None,
         })
@@ -55,7 +57,8 @@ impl Listing {
             Self::DeadLetters(filter) => format!("dlq list {filter}"),
             Self::FailingMessages => "poison list".to_owned(),
             Self::FailedCompensations => "saga list --standing compensation-failed".to_owned(),
-            Self::StuckSagas => "saga stuck".to_owned(),
+            Self::StuckSagas => "saga stuck --source configured".to_owned(),
+            Self::LibrarySagas => "saga stuck --source library".to_owned(),
             Self::Findings => "finding list --state open".to_owned(),
         };
         format!("{list} --limit {LIMIT}")
@@ -140,6 +143,10 @@ impl Listing {
                 ..message(row)
             },
             Self::FailedCompensations | Self::StuckSagas => saga(row, *self == Self::FailedCompensations),
+            // They have no repairs, so no key acts on them.
+            Self::LibrarySagas => {
+                Row { facts: row.text("progress").to_owned(), target: Target::Nothing, ..saga(row, false) }
+            }
             Self::Findings => Row {
                 id: row.text("finding_id").to_owned(),
                 text: format!("{}: {}", row.text("invariant"), row.text("key")),

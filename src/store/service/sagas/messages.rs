@@ -4,6 +4,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use super::super::streams::{self, Entry};
+use super::library::Tables;
 use crate::domain::saga::{Messages, Saga};
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::instant::Instant;
@@ -56,10 +57,20 @@ pub struct Event {
     pub created_at: Instant,
 }
 
-pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result<SagaMessages> {
+/// How many of the items of one of the library's sagas to include. There may be very many.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Items {
+    All,
+    FirstInTrouble,
+}
+
+/// The number of streams for [`Items::FirstInTrouble`].
+const FIRST_STREAMS: i64 = 10;
+
+pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga, items: Items) -> Result<SagaMessages> {
     let mut found = SagaMessages { whole: true, ..SagaMessages::default() };
     let (streams, ids, path) = match messages {
-        Messages::Stream => {
+        Messages::Stream | Messages::Items => {
             let Ok(stream) = parse_uuid(&saga.saga_id) else {
                 found.whole = false;
                 found.left_out.push("its messages, because its id is not a stream id".to_owned());
@@ -85,7 +96,18 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga) -> Result
     if streams.is_empty() {
         return Ok(found);
     }
-    found.entries = streams::timeline(tx, &streams, ids.as_deref(), None, MOST + 1).await?;
+    let mut with_items = streams.clone();
+    if *messages == Messages::Items {
+        let limit = if items == Items::All { MOST } else { FIRST_STREAMS };
+        let tables = Tables::required(tx).await?;
+        let more = tables.streams(tx, &saga.saga_id, limit + 1, items == Items::FirstInTrouble).await?;
+        if more.len() as i64 > limit {
+            found.whole = false;
+            found.left_out.push(format!("the messages of items beyond the first {limit}"));
+        }
+        with_items.extend(more.into_iter().take(limit as usize));
+    }
+    found.entries = streams::timeline(tx, &with_items, ids.as_deref(), None, MOST + 1).await?;
     if found.entries.len() as i64 > MOST {
         found.entries.truncate(MOST as usize);
         found.whole = false;

@@ -1,6 +1,7 @@
 //! Reads sagas with the configured queries. A failing query aborts the transaction, so give each call its own or use
 //! the `_apart` functions.
 
+pub mod library;
 pub mod messages;
 
 use std::time::Duration;
@@ -10,6 +11,7 @@ use sqlx::FromRow;
 
 use super::configured::{self, ConfiguredQuery, within};
 use crate::domain::saga::call::Answer;
+use crate::domain::saga::library::Progress;
 use crate::domain::saga::row::parse_flag;
 use crate::domain::saga::steps::Step;
 use crate::domain::saga::{Definition, Row, Saga};
@@ -56,7 +58,7 @@ queries! {
 pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl FnMut(Saga)) -> Result<()> {
     let mut nameless = None;
     let query = ConfiguredQuery {
-        sql: &definition.query,
+        sql: &query_of(tx, definition).await?,
         arguments: &[],
         limit: i64::MAX,
         timeout: definition.timeout,
@@ -72,19 +74,28 @@ pub async fn each(tx: &mut ReadTx<'_>, definition: &Definition, mut take: impl F
 /// Finds sagas by id, in no particular order. It can use an index on the column behind `saga_id`.
 pub async fn find(tx: &mut ReadTx<'_>, definition: &Definition, ids: &[String]) -> Result<Vec<Saga>> {
     let doing = doing(definition);
-    let (wrapper, fits) = among(&id_type(tx, &doing, &definition.query).await?);
+    let sql = query_of(tx, definition).await?;
+    let (wrapper, fits) = among(&id_type(tx, &doing, &sql).await?);
     let ids: Vec<&String> = ids.iter().filter(|id| fits(id)).collect();
     if ids.is_empty() {
         return Ok(Vec::new());
     }
     let query = ConfiguredQuery {
-        sql: &within(wrapper, &definition.query),
+        sql: &within(wrapper, &sql),
         arguments: &[&json!(ids).to_string()],
         limit: i64::MAX,
         timeout: definition.timeout,
     };
     let rows = configured::rows(tx, &doing, query).await?;
     rows.into_iter().map(|row| read(definition, row)).collect()
+}
+
+/// The query of a definition. A section without one extends the library's sagas of that name.
+async fn query_of(tx: &mut ReadTx<'_>, definition: &Definition) -> Result<String> {
+    if !definition.query.is_empty() {
+        return Ok(definition.query.clone());
+    }
+    Ok(library::Tables::required(tx).await?.query(tx, &definition.name))
 }
 
 /// Like [`find`], but in a read-only savepoint so that the transaction can continue.
@@ -189,7 +200,9 @@ fn among(id_type: &str) -> (Query, fn(&str) -> bool) {
 }
 
 fn read(definition: &Definition, row: Row) -> Result<Saga> {
-    Saga::read(row).ok_or_else(|| {
+    let progress = definition.is_of_library().then(|| Progress::of(&row).sentence(None));
+    let saga = Saga::read(row).map(|saga| Saga { progress: progress.or(saga.progress), ..saga });
+    saga.ok_or_else(|| {
         Error::config(format!("the query of saga.{} has no column saga_id", definition.name))
             .hint("let it name the column of the id, as in `SELECT id AS saga_id, ..`")
     })

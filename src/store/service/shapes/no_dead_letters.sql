@@ -1,4 +1,4 @@
 -- Stands in for the dead letters of a service that keeps none.
 SELECT NULL::uuid AS dead_letter_id, NULL::text AS source_table, NULL::uuid AS source_id, NULL::uuid AS stream_id,
-       NULL::text AS generation, NULL::timestamptz AS recovered_at
+       NULL::text AS generation, NULL::timestamptz AS recovered_at, NULL::integer AS recovery_status
 WHERE false

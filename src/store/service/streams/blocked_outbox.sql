@@ -18,6 +18,9 @@ WITH waiting AS MATERIALIZED (
         FROM outbox_part AS w
         WHERE (w.scheduled_for > now()
                OR ($9 AND (w.instance_id IS NOT NULL AND w.lease_expiry IS NULL OR w.coalesce_group IS NOT NULL)))
+          -- A saga's watchdog always has a tick waiting (facts §1.15).
+          AND (w.scheduled_for = 'infinity' OR w.attempts > 0 OR w.instance_id IS NOT NULL
+               OR strpos(w.message_type COLLATE "C", 'SagaCompletionWatchdogTickEvent') = 0)
           AND w.processed_at IS NULL AND ($8::uuid[] IS NULL OR w.stream_id = ANY ($8))
     ) AS row
     CROSS JOIN LATERAL (SELECT row.stream_id IS NOT NULL AND (NOT row.grouped OR $11 AND row.later)) AS lane (in_line)

@@ -1,0 +1,117 @@
+//! The built-in mapping for the library's own sagas (package Whizbang.Sagas, facts §1.15).
+//!
+//! Such a saga is a fan-out of items. A watchdog completes it, or gives up if its items stop moving.
+
+use std::time::Duration;
+
+use super::row::{Row, parse_flag};
+use super::stuck::{Judgement, Reason, Test, for_so_long};
+use super::{Definition, Messages, Saga};
+use crate::domain::tools::instant::Instant;
+
+pub const ABANDONED: &str = "Abandoned";
+/// The end of the type name of a watchdog's messages. library/sagas.sql and blocked_outbox.sql repeat it.
+pub const TICK: &str = "SagaCompletionWatchdogTickEvent";
+/// A working watchdog ends a saga without progress sooner: its ticks are at most 30 minutes apart, and it gives up 7
+/// minutes after the first that finds nothing new.
+const NO_PROGRESS: Duration = Duration::from_secs(45 * 60);
+/// A tick is in neither the outbox nor the inbox while the broker delivers it, so the library waits this long too.
+const UNWATCHED: Duration = Duration::from_secs(5 * 60);
+
+impl Definition {
+    /// The mapping for the library's sagas of one name. The store supplies the query.
+    pub fn of_library(name: String) -> Self {
+        let states = |names: &[&str]| names.iter().map(|&name| name.to_owned()).collect();
+        Self {
+            name,
+            terminal: states(&["Completed", "CompletedWithFailures", "Failed"]),
+            succeeded: states(&["Completed"]),
+            no_progress: Some(NO_PROGRESS),
+            messages: Some(Messages::Items),
+            ..Self::default()
+        }
+    }
+
+    pub fn is_of_library(&self) -> bool {
+        self.messages == Some(Messages::Items)
+    }
+}
+
+/// Adds the tests that only the library's sagas have.
+pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut Judgement) {
+    // The library has no deadlines, so nothing is missing without one.
+    judgement.unknown.retain(|test| *test != Test::Age);
+    let quiet_since = saga.updated_at.map(|at| at.saturating_add(UNWATCHED)).filter(|at| *at < now);
+    let (why, since) = match quiet_since {
+        _ if saga.state.as_deref() == Some(ABANDONED) => ("the watchdog abandoned it", saga.updated_at),
+        Some(since) if !is_watched(saga) => ("no watchdog is watching it", Some(since)),
+        _ => return,
+    };
+    judgement.reasons.insert(0, Reason { test: Test::State, why: why.to_owned(), since });
+}
+
+fn is_watched(saga: &Saga) -> bool {
+    saga.more.get("watched").and_then(Option::as_deref).map(parse_flag) != Some(Ok(false))
+}
+
+/// What to do about a stuck saga.
+pub fn next_step(saga: &Saga) -> &'static str {
+    if saga.state.as_deref() == Some(ABANDONED) {
+        "Fix its failing messages, then call ReDriveAbandonedSagaAsync. That exists only in C#; whizbang can't re-drive a saga."
+    } else if is_watched(saga) {
+        "Its watchdog should have ended it by now. Check whether its messages or the watchdog's tick are blocked."
+    } else {
+        "Replay its dead letters, including any watchdog tick. Otherwise only C# can arm a new tick: turn on the library's watchdog sweep."
+    }
+}
+
+/// The number of a saga's items in each state. An item that hasn't started has no row, and is only in the total.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Progress {
+    pub total: i64,
+    pub done: i64,
+    pub failed: i64,
+    pub skipped: i64,
+    pub running: i64,
+    /// When the longest-running item started.
+    pub running_since: Option<Instant>,
+}
+
+impl Progress {
+    /// Reads the columns of library/sagas.sql.
+    pub fn of(row: &Row) -> Self {
+        let text = |name: &str| row.get(name).and_then(Option::as_deref);
+        let count = |name| text(name).and_then(|text| text.parse().ok()).unwrap_or_default();
+        Self {
+            total: count("total_items"),
+            done: count("done_items"),
+            failed: count("failed_items"),
+            skipped: count("skipped_items"),
+            running: count("running_items"),
+            running_since: None,
+        }
+    }
+
+    /// `37 of 40 done, 2 failed, 1 running for 3h`. Without `now`, the duration is left out.
+    pub fn sentence(&self, now: Option<Instant>) -> String {
+        let Self { total, done, failed, skipped, running, .. } = *self;
+        let duration =
+            now.zip(self.running_since).map(|(now, since)| for_so_long(now, since)).unwrap_or_default();
+        let others = [
+            (failed, "failed".to_owned()),
+            (skipped, "skipped".to_owned()),
+            (running, format!("running{duration}")),
+            (total.saturating_sub(done + failed + skipped + running), "not started".to_owned()),
+        ];
+        let others: String = others
+            .iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, what)| format!(", {count} {what}"))
+            .collect();
+        if total > 0 {
+            format!("{done} of {total} done{others}")
+        } else {
+            format!("{done} done{others}, total not known yet")
+        }
+    }
+}

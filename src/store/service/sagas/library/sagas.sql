@@ -1,0 +1,29 @@
+-- The sagas of one name, in the columns of a configured query. No index finds a saga's items or ticks, so each table is
+-- scanned at most once, and only for open sagas. Ended ones have the counts of their documents.
+, open AS MATERIALIZED (
+    SELECT s.id FROM saga AS s
+    WHERE s.name = 'saga name' AND (s.state IN ('Completed', 'CompletedWithFailures', 'Failed')) IS NOT TRUE
+), progress AS MATERIALIZED (
+    SELECT i.saga_id, max(i.updated_at) AS updated_at,
+           count(*) FILTER (WHERE i.state = 'completed') AS done, count(*) FILTER (WHERE i.state = 'failed') AS failed,
+           count(*) FILTER (WHERE i.state = 'skipped') AS skipped, count(*) FILTER (WHERE i.state = 'running') AS running
+    FROM item AS i
+    WHERE EXISTS (SELECT FROM open) AND i.saga_id IN (SELECT open.id::text FROM open)
+    GROUP BY 1
+), tick AS MATERIALIZED (
+    SELECT DISTINCT w.stream_id
+    FROM (SELECT stream_id, message_type, scheduled_for, processed_at FROM outbox_rows AS t
+          UNION ALL
+          SELECT stream_id, message_type, scheduled_for, processed_at FROM inbox_rows AS t) AS w
+    WHERE EXISTS (SELECT FROM open) AND w.stream_id IN (SELECT open.id FROM open) AND w.processed_at IS NULL
+      AND w.scheduled_for IS DISTINCT FROM 'infinity'
+      AND strpos(w.message_type COLLATE "C", 'SagaCompletionWatchdogTickEvent') > 0
+)
+SELECT s.id AS saga_id, s.state, s.created_at AS started_at, greatest(s.updated_at, p.updated_at) AS updated_at,
+       s.id IN (SELECT tick.stream_id FROM tick) AS watched, s.data ->> 'TotalItems' AS total_items,
+       coalesce(p.done::text, s.data ->> 'CompletedItems') AS done_items,
+       coalesce(p.failed::text, s.data ->> 'FailedItems') AS failed_items,
+       p.skipped AS skipped_items, p.running AS running_items
+FROM saga AS s
+LEFT JOIN progress AS p ON p.saga_id = s.id::text
+WHERE s.name = 'saga name'

@@ -1,0 +1,244 @@
+//! The library's own sagas, which need no configuration (facts §1.15).
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::on_every_era;
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+
+const TICK: &str = "Whizbang.Sagas.SagaCompletionWatchdogTickEvent, Whizbang.Sagas";
+
+async fn create_tables(db: &TestDatabase) {
+    db.execute(
+        "CREATE TABLE orders_svc.wh_per_import (id uuid PRIMARY KEY, data jsonb NOT NULL, created_at timestamptz, updated_at timestamptz);
+         CREATE TABLE orders_svc.wh_per_saga_item (LIKE orders_svc.wh_per_import INCLUDING ALL);
+         CREATE TABLE orders_svc.wh_per_empty (LIKE orders_svc.wh_per_import);
+         CREATE TABLE orders_svc.wh_per_order (LIKE orders_svc.wh_per_import);
+         INSERT INTO orders_svc.wh_per_order VALUES (gen_random_uuid(), '{\"Status\": 1}');
+         CREATE TABLE IF NOT EXISTS orders_svc.wh_unique_emission_claims (claim_key text PRIMARY KEY, claimed_by_event_id uuid)",
+    )
+    .await;
+}
+
+async fn document(db: &TestDatabase, table: &str, data: Value, age: &str) -> Uuid {
+    let (id, data) = (Uuid::now_v7(), data.to_string().replace('\'', "''"));
+    db.execute(&format!("INSERT INTO orders_svc.{table} VALUES ('{id}', '{data}', now() - interval '5h', now() - interval '{age}')")).await;
+    id
+}
+
+async fn saga(db: &TestDatabase, status: Value, age: &str) -> Uuid {
+    document(
+        db,
+        "wh_per_import",
+        json!({"SagaName": "BulkImport", "Status": status, "TotalItems": 4, "CompletedItems": 0}),
+        age,
+    )
+    .await
+}
+
+async fn item(db: &TestDatabase, saga: Uuid, state: Value, age: &str) -> Uuid {
+    let error = (state == 3).then_some("no price; password=hunter2");
+    let data = json!({"SagaId": saga, "SagaName": "BulkImport", "ItemIdentifier": "line", "State": state, "ErrorMessage": error});
+    document(db, "wh_per_saga_item", data, age).await
+}
+
+async fn tick(db: &TestDatabase, saga: Uuid) -> Uuid {
+    db.insert(Row::outbox().stream(saga).message_type(TICK).scheduled_in("10m")).await
+}
+
+async fn abandon(db: &TestDatabase, saga: Uuid) {
+    db.execute(&format!(
+        "INSERT INTO wh_unique_emission_claims (claim_key, claimed_by_event_id) VALUES ('saga-abandoned:BulkImport:{saga}', gen_random_uuid())"
+    ))
+    .await;
+}
+
+fn run(db: &TestDatabase, config: &str, args: &[&str]) -> Output {
+    Whizbang::new(db).config(config).args(args).args(["-o", "json"]).run()
+}
+
+fn rows(output: Output) -> Vec<Value> {
+    output.json()["data"].as_array().unwrap().clone()
+}
+
+async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabase) {
+    create_tables(&db).await;
+    db.insert(Row::live_instance()).await;
+    let (slow, motionless, unwatched) = (
+        saga(&db, json!(1), "4h").await,
+        saga(&db, json!("Running"), "2h").await,
+        saga(&db, json!(1), "6m").await,
+    );
+    let (claimed, marked) = (saga(&db, json!(1), "1m").await, saga(&db, json!(6), "2m").await);
+    item(&db, slow, json!(2), "1m").await;
+    let waiting = tick(&db, slow).await.to_string();
+    tick(&db, motionless).await;
+    abandon(&db, claimed).await;
+    for (status, age) in
+        [(json!(2), "9h"), (json!("CompletedWithFailures"), "9h"), (json!(4), "9h"), (json!(99), "1m")]
+    {
+        saga(&db, status, age).await;
+    }
+    let stuck = rows(run(&db, "", &["saga", "stuck"]).expect_status(0));
+    let found: Vec<Value> = stuck.iter().map(|row| json!([row["saga_id"], row["why"]])).collect();
+    assert_eq!(
+        found,
+        [
+            json!([motionless, ["no progress for 2h"]]),
+            json!([marked, ["the watchdog abandoned it"]]),
+            json!([unwatched, ["no watchdog is watching it"]]),
+            json!([claimed, ["the watchdog abandoned it"]]),
+        ]
+    );
+    assert!(stuck[1]["next"].as_str().unwrap().contains("only in C#"));
+    let listed = rows(run(&db, "", &["saga", "list", "--standing", "succeeded", "--standing", "failed"]));
+    assert_eq!(listed.len(), 3);
+    assert_eq!(rows(run(&db, "", &["saga", "list", "--state", "99"])).len(), 1);
+    assert_eq!(rows(run(&db, "", &["saga", "report"]))[0]["sagas"], 9);
+
+    assert_eq!(
+        rows(run(&db, "", &["stream", "blocked"])),
+        Vec::<Value>::new(),
+        "a waiting tick blocks nothing"
+    );
+    assert!(Whizbang::new(&db).args(["stream", "blocked", &waiting]).run().stdout.contains("watchdog"));
+    let needs = &rows(run(&db, "", &["overview"]))[0]["needs"];
+    assert_eq!(needs[0]["text"], "4 library sagas are stuck", "{needs}");
+    assert!(!run(&db, "", &["check"]).stdout.contains("library-sagas"));
+    assert!(!Whizbang::new(&db).args(["metrics"]).run().expect_status(0).stdout.contains("library-sagas"));
+    run(&db, "", &["check", "library-sagas"]).expect_status(1);
+    assert!(run(&db, "", &["find", &slow.to_string()]).stdout.contains("--saga BulkImport"));
+    run(&db, "", &["reconcile", "BulkImport"]).expect_status(78);
+}
+on_every_era!(only_abandoned_unwatched_and_motionless_sagas_are_stuck);
+
+#[tokio::test]
+async fn show_counts_the_item_rows_and_names_what_holds_them_up() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    create_tables(&db).await;
+    let id = saga(&db, json!(1), "4h").await;
+    item(&db, id, json!("Completed"), "4h").await;
+    let failed = item(&db, id, json!(3), "4h").await;
+    let running = item(&db, id, json!(1), "3h").await;
+    let letter = db.insert(DeadLetter::outbox().stream(running)).await;
+    let parked = db.insert(Row::outbox().stream(failed).parked()).await;
+    tick(&db, id).await;
+    db.insert(DeadLetter::outbox()).await;
+    let shown = rows(run(&db, "", &["saga", "show", &id.to_string()]).expect_status(0)).remove(0);
+    assert_eq!(shown["progress"], "1 of 4 done, 1 failed, 1 running for 3h, 1 not started");
+    assert_eq!(shown["items"][0]["error"], "no price; password=[redacted]");
+    let mut commands: Vec<&str> =
+        shown["problems"].as_array().unwrap().iter().map(|row| row["command"].as_str().unwrap()).collect();
+    commands.sort_unstable();
+    assert_eq!(
+        commands,
+        [
+            format!("whizbang replay {letter} --reason '..'"),
+            format!("whizbang stream blocked {parked} --table outbox")
+        ]
+    );
+
+    db.execute(&format!(
+        "INSERT INTO wh_per_saga_item SELECT gen_random_uuid(), jsonb_build_object('SagaId', '{id}', 'ItemIdentifier', n, 'State', 3), now(), now()
+         FROM generate_series(1, 100000) AS n"
+    ))
+    .await;
+    let summary = Whizbang::new(&db).args(["saga", "show", &id.to_string()]).run().expect_status(0).stdout;
+    assert!(summary.contains("100001 failed") && summary.lines().count() < 50, "{summary}");
+}
+
+#[tokio::test]
+async fn a_replay_for_an_ended_saga_warns_and_is_refused_only_if_the_saga_is_configured() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    create_tables(&db).await;
+    let (ended, running) = (saga(&db, json!(3), "1h").await, saga(&db, json!(1), "1m").await);
+    let (of_ended, of_running) =
+        (item(&db, ended, json!(3), "1h").await, item(&db, running, json!(1), "1m").await);
+    let late = db.insert(DeadLetter::outbox().stream(of_ended)).await.to_string();
+    let wanted = db.insert(DeadLetter::outbox().stream(of_running)).await.to_string();
+    let replay = |config: &str, id: &str| {
+        run(
+            &db,
+            config,
+            &["replay", id, "--allow-lossy", "--allow-out-of-order", "--yes", "--reason", "fixed"],
+        )
+    };
+    let contents = || {
+        db.scalar::<String>("SELECT string_agg(t::text, '' ORDER BY id) FROM (TABLE wh_per_import UNION ALL TABLE wh_per_saga_item) AS t")
+    };
+    let before = contents().await;
+    let extended = "[saga.BulkImport]\nsla = '1h'\nno_progress = '30s'";
+    assert_eq!(rows(replay(extended, &late).expect_status(6))[0]["code"], "saga-closed");
+    let stuck = rows(run(&db, extended, &["saga", "stuck"]));
+    assert_eq!((stuck.len(), &stuck[0]["tests"]), (1, &json!(["age", "progress"])));
+    assert!(!replay(extended, &wanted).expect_status(0).stdout.contains("its saga"));
+    let warned = replay("", &late).expect_status(0).stdout;
+    assert!(
+        warned.contains(&format!("its saga (BulkImport {ended}) has already ended as CompletedWithFailures")),
+        "{warned}"
+    );
+    assert_eq!(contents().await, before);
+}
+
+#[tokio::test]
+async fn the_registry_names_further_tables_and_a_configured_query_wins() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.execute(
+        r#"CREATE TABLE "It's a saga" (id uuid PRIMARY KEY, data jsonb NOT NULL, created_at timestamptz, updated_at timestamptz);
+           INSERT INTO wh_perspective_registry (clr_type_name, table_name, schema_json, schema_hash, service_name)
+           VALUES ('Shop.Import', 'It''s a saga', '{}', '', 'Shop')"#,
+    )
+    .await;
+    for name in ["Bob's import", "BulkImport"] {
+        document(&db, r#""It's a saga""#, json!({"SagaName": name, "Status": 1, "TotalItems": 0}), "1m")
+            .await;
+    }
+    let listed = rows(
+        run(&db, "[saga.BulkImport]\nquery = 'SELECT 7 AS saga_id'", &["saga", "list"]).expect_status(0),
+    );
+    let listed: Vec<Value> = listed.iter().map(|row| json!([row["saga"], row["progress"]])).collect();
+    assert_eq!(listed, [json!(["Bob's import", "0 done, total not known yet"]), json!(["BulkImport", null])]);
+    Whizbang::new(&db).env("WHIZBANG_LIBRARY_SAGAS", "0").args(["saga", "list"]).run().expect_status(78);
+}
+
+#[tokio::test]
+async fn unreadable_or_locked_read_models_break_nothing() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    db.insert(Row::live_instance()).await;
+    let (role, url) = db.create_role().await;
+    let grant = || {
+        db.psql(&Whizbang::new(&db).by_owner().args(["migrate", "grants", "--role", &role]).run().stdout)
+            .expect_status(0)
+    };
+    grant();
+    create_tables(&db).await;
+    let ended = saga(&db, json!(2), "1h").await;
+    saga(&db, json!(6), "1h").await;
+    let letter = db.insert(DeadLetter::outbox().stream(ended)).await.to_string();
+    let as_role =
+        |args: &[&str]| Whizbang::without_database().env("WHIZBANG_DATABASE_URL", &url).args(args).run();
+    let overview = as_role(&["overview"]).expect_status(0);
+    assert!(
+        !overview.stdout.contains("saga") && overview.stderr.matches("lacks grants").count() == 1,
+        "{overview:?}"
+    );
+    assert!(!as_role(&["check"]).stderr.contains("lacks grants"));
+    as_role(&["check", "library-sagas"]).expect_status(3);
+    let replay =
+        ["replay", &letter, "--allow-lossy", "--allow-out-of-order", "--dry-run", "--lock-timeout", "50ms"];
+    assert!(!as_role(&replay).expect_status(0).stderr.contains("saga"));
+    grant();
+    assert!(as_role(&["overview"]).stdout.contains("1 library saga is stuck"));
+
+    let mut rebuild = db.connect().await;
+    sqlx::raw_sql("BEGIN; LOCK TABLE orders_svc.wh_per_order").execute(&mut rebuild).await.unwrap();
+    let output = as_role(&replay).expect_status(0);
+    assert!(
+        format!("{}{}", output.stdout, output.stderr).contains("can't tell whether it belongs to a saga"),
+        "{output:?}"
+    );
+}
