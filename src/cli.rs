@@ -91,6 +91,8 @@ pub enum Command {
     Undo(commands::undo::Undo),
     /// Run a sequence of commands from a file, such as a cron job
     Runbook(commands::runbook::RunbookArgs),
+    /// Execute the changes that roles without write access request
+    Runner(commands::runner::Runner),
     /// Inspect sagas and repair stuck ones
     #[command(subcommand)]
     Saga(commands::saga::Command),
@@ -224,6 +226,7 @@ impl Command {
             Self::Policy(command) => command.run(context).await,
             Self::Doctor(command) => command.run(context).await.map(Conclusion::from),
             Self::Migrate(command) => command.run(context).await,
+            Self::Runner(_) => Err(Error::bug("a runner was started within another command")),
             Self::Connect(_)
             | Self::Config(_)
             | Self::Completions(_)

@@ -5,13 +5,15 @@ use std::cell::OnceCell;
 use crate::domain::change::Actor;
 use crate::domain::invariant::{BuiltIn, Invariant};
 use crate::domain::printed::{Command, command};
+use crate::domain::request::{CommandParts, Confirmed};
 use crate::domain::tools::instant::Instant;
 use crate::error::{Error, ExitStatus, Result};
 use crate::globals::Globals;
 use crate::settings::{Env, PARENT_OPERATION, Settings};
 use crate::store::Store;
-use crate::ui::Console;
+use crate::ui::{Console, Transcript};
 use crate::view::{Kind, Summary};
+use uuid::Uuid;
 
 pub struct Context<'a> {
     pub console: &'a mut Console,
@@ -25,6 +27,26 @@ pub struct Context<'a> {
     pub clock_is_given: bool,
     /// The answer to the prompt for a reason, which a command asks only once.
     pub typed_reason: OnceCell<String>,
+    pub route: Route,
+}
+
+/// How a change reaches the database.
+#[derive(Default)]
+pub enum Route {
+    #[default]
+    Direct,
+    /// This role can't write, so it asks a runner to execute this command.
+    ToRunner(CommandParts),
+    /// This is a runner, which executes a request.
+    OnRunner(Requested),
+}
+
+pub struct Requested {
+    /// The id of the request, and of its operation.
+    pub id: Uuid,
+    pub confirmed: Option<Confirmed>,
+    /// What the engine printed. The rest of a command also runs on the requester's side.
+    pub transcript: Transcript,
 }
 
 impl Context<'_> {
@@ -40,7 +62,12 @@ impl Context<'_> {
             argv: self.argv.clone(),
             clock_is_given: self.clock_is_given,
             typed_reason: OnceCell::new(),
+            route: Route::Direct,
         }
+    }
+
+    pub fn is_requester(&self) -> bool {
+        matches!(self.route, Route::ToRunner(_))
     }
 
     /// Makes relative times use the server's clock, which also produced the timestamps in the rows.

@@ -1,6 +1,6 @@
 //! Gets the operator's own approval of a change.
 
-use crate::context::Context;
+use crate::context::{Context, Route};
 use crate::domain::approval::{self, Approval};
 use crate::domain::change::Action;
 use crate::error::{Error, ExitStatus, Result};
@@ -25,6 +25,10 @@ pub(super) fn agree(
     describe_change: impl FnOnce(&mut Console),
 ) -> Result<bool> {
     let Question { action, service, ready, matched } = *question;
+    if matches!(context.route, Route::OnRunner(_)) {
+        // The requester has agreed, and has seen the warnings about their own connection.
+        return Ok(false);
+    }
     if context.settings.is_production() {
         let target = &context.settings.target;
         context.console.warn(&format!("production: {target}, schema {service}"));

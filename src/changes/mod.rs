@@ -15,6 +15,7 @@ mod locked;
 mod one_step;
 mod outcome;
 pub mod report;
+pub mod requests;
 mod requirements;
 mod run;
 pub mod selection;
@@ -38,7 +39,7 @@ pub use self::outcome::{HANDED_OVER, done, moved};
 pub use self::requirements::{check_expected, warn_of_unused};
 pub use self::run::run;
 pub use self::subject::Subject;
-use crate::context::Context;
+use crate::context::{Context, Route};
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
@@ -148,7 +149,10 @@ pub async fn as_part(
 /// A request for a new operation, which selects nothing yet.
 pub fn new_request(context: &Context<'_>, action: Action, why: &ActionReason) -> Result<Request> {
     Ok(Request {
-        operation_id: Uuid::now_v7(),
+        operation_id: match &context.route {
+            Route::OnRunner(requested) => requested.id,
+            Route::Direct | Route::ToRunner(_) => Uuid::now_v7(),
+        },
         action,
         actor: context.actor()?,
         reason: why.reason.clone(),

@@ -5,6 +5,7 @@ use uuid::Uuid;
 
 use super::agree::{Question, agree};
 use super::report::{self, ItemReport, Stage};
+use super::requests::{self, Additions};
 use super::requirements::{DRY, Requirements, approval};
 use super::{approver, bulk, check_expected, new_request, reason, warn_of_unused};
 use crate::context::Context;
@@ -141,8 +142,16 @@ impl OneStep {
         if self.flags.dry_run {
             return self.preview(context).await;
         }
-        let request = self.approve(context).await?;
-        apply(context, &request).await
+        requests::engine(context, async |context| {
+            if !context.is_requester() {
+                let request = self.approve(context).await?;
+                return apply(context, &request).await;
+            }
+            // The runner decides whether the change needs approval.
+            let request = Self { needs_approver: None, ..self }.approve(context).await?;
+            requests::submit(context, &request, Additions::default()).await
+        })
+        .await
     }
 
     /// Like [`run`](Self::run), for a `write` that does all items in one transaction. A dry run rolls it back.
@@ -154,7 +163,7 @@ impl OneStep {
         let done: Vec<Outcome> =
             self.listed().iter().map(|item| Outcome { result: ItemResult::Done, ..item.clone() }).collect();
         let work = async |tx: &mut AuditedTx<'_>| write(tx).await.map(|()| done.clone());
-        if self.flags.dry_run {
+        if self.flags.dry_run && !context.is_requester() {
             context.store.mutate(&self.request, Mode::DryRun, work).await?;
         }
         self.run(context, async |context, request| {

@@ -42,6 +42,7 @@ pub mod replay;
 pub mod report;
 pub mod retry;
 pub mod runbook;
+pub mod runner;
 pub mod running_alone;
 pub mod saga;
 pub mod stream;

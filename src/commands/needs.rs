@@ -10,9 +10,10 @@ use crate::store::service::parts::Part;
 use crate::view::{Column, Field, Rows};
 
 /// The checks in the order in which to deal with them, if they are equally severe.
-const URGENCY: [&str; 21] = [
+const URGENCY: [&str; 22] = [
     "standby",
     "instances",
+    "runner",
     "partition-map",
     "roles",
     "event-bodies",

@@ -20,32 +20,43 @@ pub struct Declaration {
     pub effect: Effect,
     /// The kind of report to merge, if the command runs unchanged on each database of a fleet.
     pub fleet_report: Option<&'static str>,
+    /// Whether a runner executes it for a role that can't write.
+    pub can_be_requested: bool,
 }
 
 impl Declaration {
+    const fn new(path: &'static str, effect: Effect) -> Self {
+        Self { path, effect, fleet_report: None, can_be_requested: false }
+    }
+
     const fn merges(self, report: &'static str) -> Self {
         Self { fleet_report: Some(report), ..self }
+    }
+
+    /// Mark a command like this only if it opens no file other than an id list, and starts no program but a saga's.
+    const fn or_requests(self) -> Self {
+        Self { can_be_requested: true, ..self }
     }
 }
 
 const fn reads(path: &'static str) -> Declaration {
-    Declaration { path, effect: Effect::Reads, fleet_report: None }
+    Declaration::new(path, Effect::Reads)
 }
 
 const fn answers(path: &'static str) -> Declaration {
-    Declaration { path, effect: Effect::Answers, fleet_report: None }
+    Declaration::new(path, Effect::Answers)
 }
 
 const fn changes(path: &'static str) -> Declaration {
-    Declaration { path, effect: Effect::Changes, fleet_report: None }
+    Declaration::new(path, Effect::Changes)
 }
 
 const fn continues(path: &'static str) -> Declaration {
-    Declaration { path, effect: Effect::Continues, fleet_report: None }
+    Declaration::new(path, Effect::Continues)
 }
 
 const fn local(path: &'static str) -> Declaration {
-    Declaration { path, effect: Effect::Local, fleet_report: None }
+    Declaration::new(path, Effect::Local)
 }
 
 /// All commands by topic, in the order of `help all`.
@@ -58,11 +69,11 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
             reads("watch"),
             reads("stream blocked").merges("blocked-streams"),
             reads("stream show"),
-            changes("stream park"),
-            changes("stream quarantine"),
-            changes("stream unpark"),
-            changes("stream release"),
-            changes("stream erase"),
+            changes("stream park").or_requests(),
+            changes("stream quarantine").or_requests(),
+            changes("stream unpark").or_requests(),
+            changes("stream release").or_requests(),
+            changes("stream erase").or_requests(),
             reads("message show"),
             reads("message report"),
             reads("poison list").merges("poison-candidates"),
@@ -82,27 +93,27 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
             reads("dlq groups"),
             reads("dlq diff"),
             reads("dlq export"),
-            changes("dlq replay"),
-            changes("dlq hold"),
-            changes("dlq unhold"),
-            changes("dlq give-up"),
-            changes("dlq retry-by-service"),
-            changes("dlq note"),
-            changes("dlq sweep"),
-            changes("dlq release-cohort"),
-            changes("dlq purge"),
-            changes("dlq restore"),
+            changes("dlq replay").or_requests(),
+            changes("dlq hold").or_requests(),
+            changes("dlq unhold").or_requests(),
+            changes("dlq give-up").or_requests(),
+            changes("dlq retry-by-service").or_requests(),
+            changes("dlq note").or_requests(),
+            changes("dlq sweep").or_requests(),
+            changes("dlq release-cohort").or_requests(),
+            changes("dlq purge").or_requests(),
+            changes("dlq restore").or_requests(),
             changes("dlq edit"),
             changes("dlq import"),
-            changes("retry"),
-            changes("replay"),
-            changes("park"),
-            changes("unpark"),
-            changes("promote"),
-            changes("dead-letter"),
-            changes("release-lease"),
-            changes("release"),
-            changes("undo"),
+            changes("retry").or_requests(),
+            changes("replay").or_requests(),
+            changes("park").or_requests(),
+            changes("unpark").or_requests(),
+            changes("promote").or_requests(),
+            changes("dead-letter").or_requests(),
+            changes("release-lease").or_requests(),
+            changes("release").or_requests(),
+            changes("undo").or_requests(),
         ],
     ),
     (
@@ -113,14 +124,14 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
             reads("saga show"),
             reads("saga report"),
             answers("saga probe"),
-            changes("saga compensate"),
-            changes("saga complete"),
+            changes("saga compensate").or_requests(),
+            changes("saga complete").or_requests(),
             changes("reconcile"),
             reads("invariant list").merges("invariants"),
             answers("invariant check"),
             reads("finding list").merges("invariant-findings"),
             reads("finding show"),
-            changes("finding resolve"),
+            changes("finding resolve").or_requests(),
         ],
     ),
     (
@@ -129,12 +140,12 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
             reads("operation list").merges("operations"),
             reads("operation show"),
             reads("operation watch"),
-            continues("operation apply"),
-            continues("operation resume"),
-            continues("operation cancel"),
+            continues("operation apply").or_requests(),
+            continues("operation resume").or_requests(),
+            continues("operation cancel").or_requests(),
             changes("operation approve"),
             changes("operation reject"),
-            changes("operation undo"),
+            changes("operation undo").or_requests(),
             reads("audit list").merges("operations"),
             reads("audit show"),
             reads("audit export"),
@@ -148,9 +159,11 @@ pub const TOPICS: &[(&str, &[Declaration])] = &[
     (
         "Monitoring, automation, set-up",
         &[
-            answers("check"),
+            // Only with `--ack`.
+            answers("check").or_requests(),
             reads("metrics"),
             answers("runbook"),
+            answers("runner"),
             reads("doctor").merges("finding"),
             reads("migrate status").merges("migration"),
             reads("migrate plan"),

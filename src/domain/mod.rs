@@ -31,6 +31,7 @@ pub mod printed;
 pub mod recovery_policy;
 pub mod redact;
 pub mod replay;
+pub mod request;
 pub mod rerun;
 pub mod runbook;
 pub mod saga;

@@ -55,7 +55,8 @@ thread_local! {
 }
 
 /// Which database and services a run is about, as its flags say.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, serde::Deserialize, serde::Serialize)]
+#[serde(default)]
 pub struct Connection {
     pub profile: Option<String>,
     /// Printed only if there is no profile.

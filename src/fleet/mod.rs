@@ -24,7 +24,7 @@ pub const SUMMARY: (&str, &str) =
     ("fleet", "one object per profile: profile, answered, exit_code, error and its own summary");
 
 /// As much stack as the main thread usually has, because the same commands run here.
-const STACK: usize = 8 << 20;
+pub const STACK: usize = 8 << 20;
 
 pub struct Fleet<'a> {
     pub console: &'a mut Console,

@@ -7,7 +7,7 @@ use std::cell::OnceCell;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use self::interruption::{Interruption, interruptible};
-use crate::context::Context;
+use crate::context::{Context, Route};
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::tools::instant::Instant;
 use crate::domain::tools::time_input::parse_time;
@@ -60,6 +60,7 @@ impl Launch {
             argv,
             clock_is_given: self.clock.given,
             typed_reason: OnceCell::new(),
+            route: Route::Direct,
         };
         let result = runtime.block_on(async {
             let result = interruptible(Box::pin(work(&mut context)), work_limit, &progress).await;

@@ -1,6 +1,8 @@
 //! From the arguments to the exit code: parse, run the command, print what went wrong.
 
 mod fleet;
+mod requester;
+mod runner;
 mod short_ids;
 
 use std::ffi::OsString;
@@ -131,9 +133,10 @@ fn execute(
     let launch = Launch { globals, env, argv: words, clock, hard_limit };
     let notification = notification(&command).map(|request| (request, launch.clone()));
     let unreachable = unreachable(&command);
-    let result = match launch.globals.connection.fleet.clone() {
-        Some(name) => fleet::run(&name, command, &named(argv), launch, console),
-        None => run_on_database(command, launch, console, short_ids),
+    let result = match (launch.globals.connection.fleet.clone(), command) {
+        (Some(name), command) => fleet::run(&name, command, &named(argv), launch, console),
+        (None, Command::Runner(flags)) => runner::run(&flags, launch, console),
+        (None, command) => run_on_database(command, launch, console, argv, short_ids),
     };
     // Print the result before posting it, which may take a while.
     let status =
@@ -157,13 +160,24 @@ fn run_on_database(
     command: Command,
     launch: Launch,
     console: &mut Console,
+    argv: &[OsString],
     short_ids: &ShortIds,
 ) -> Result<Conclusion> {
     let is_doctor = matches!(command, Command::Doctor(_));
     let is_overview = matches!(command, Command::Overview(_));
-    let run = async |context: &mut Context<'_>| match short_ids.is_empty() {
-        true => command.run(context).await,
-        false => run_line(&short_ids.expand(context).await?, context).await,
+    let is_change = match &command {
+        Command::Check(check) => check.acknowledges(),
+        _ => catalog::is_change(&named(argv)),
+    };
+    let run = async |context: &mut Context<'_>| {
+        let expanded = if short_ids.is_empty() { None } else { Some(short_ids.expand(context).await?) };
+        if is_change {
+            requester::choose_route(context, expanded.as_deref().unwrap_or(argv)).await?;
+        }
+        match expanded {
+            Some(argv) => run_line(&argv, context).await,
+            None => command.run(context).await,
+        }
     };
     launch.run(console, async |context| match run(context).await {
         Err(error) if is_overview => Err(welcome(error, &context.settings.target)),

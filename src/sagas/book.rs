@@ -35,7 +35,7 @@ pub async fn keep(
     let violations = match merged(violations.clone()) {
         Ok(merged) => merged,
         Err(why) => {
-            context.console.warn(&format!("the findings were not saved: {why}"));
+            context.console.warn(&format!("findings were not recorded: {why}"));
             return Ok(violations);
         }
     };
@@ -51,7 +51,7 @@ pub async fn keep(
     match context.store.record_check(service, &checked).await {
         Ok(recorded) => Ok(unsettled(violations, &recorded)),
         Err(error) if error.status() == ExitStatus::Forbidden => {
-            context.console.warn(&format!("the findings were not saved: {}", error.with_causes()));
+            context.console.warn(&format!("findings were not recorded: {}", error.with_causes()));
             Ok(violations)
         }
         Err(error) => Err(error),

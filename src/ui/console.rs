@@ -31,6 +31,8 @@ pub struct Console {
     progress_bar: ProgressBar,
     /// If this is set, all output is kept here instead of being printed.
     transcript: Option<Transcript>,
+    /// The previous remark, if it was a warning. A step that warns for each of its parts says it only once.
+    last_warning: Option<String>,
 }
 
 impl Console {
@@ -49,6 +51,7 @@ impl Console {
             colour_notes,
             progress_bar: ProgressBar::hidden(),
             transcript: None,
+            last_warning: None,
         }
     }
 
@@ -66,6 +69,11 @@ impl Console {
             stderr_columns: None,
         };
         Self { transcript: Some(Transcript::default()), ..Self::new(streams, layout, false, false) }
+    }
+
+    /// Returns what has been recorded so far, and starts over.
+    pub fn take_transcript(&mut self) -> Transcript {
+        self.transcript.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
     pub fn into_transcript(self) -> Transcript {
@@ -174,6 +182,10 @@ impl Console {
     }
 
     pub fn remark(&mut self, remark: Remark, text: &str) {
+        let warning = (remark == Remark::Warning).then(|| text.to_owned());
+        if std::mem::replace(&mut self.last_warning, warning).is_some_and(|last| last == text) {
+            return;
+        }
         if let Some(transcript) = &mut self.transcript {
             transcript.remarks.push((remark, text.to_owned()));
         } else if remark == Remark::Warning {

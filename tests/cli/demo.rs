@@ -384,7 +384,7 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
         "{report}"
     );
     assert_eq!(report["at_risk"].as_array().unwrap().len(), 2, "two currencies: {report}");
-    let stuck = run(&["saga", "stuck", "-o", "json"]).expect_status(0).json();
+    let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"]).expect_status(0).json();
     assert_eq!((&stuck["summary"]["stuck"], &stuck["summary"]["slow"]), (&12.into(), &1.into()));
     let checked = run(&["invariant", "check", "--no-record", "-o", "json"]).expect_status(1).json();
     for line in &checked["data"].as_array().unwrap()[..4] {
@@ -392,7 +392,7 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
     }
     // All can be repaired but the two whose compensation failed.
     run(&["reconcile", "checkout", "--apply", "--max-repairs", "20", "--reason", "r"]).expect_status(0);
-    let stuck = run(&["saga", "stuck", "-o", "json"]).expect_status(0).json();
+    let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"]).expect_status(0).json();
     assert_eq!(stuck["summary"]["stuck"], 2);
 }
 

@@ -54,6 +54,7 @@ const TABLES: [(&str, &str); 12] = [
 /// Commands to skip: they change something, need no database, or read only our own schema.
 const NO_LOOK: &[&str] = &[
     "runbook",
+    "runner",
     "undo",
     "promote",
     "park",

@@ -70,6 +70,7 @@ mod rerun;
 mod roles;
 mod round_trips;
 mod runbook;
+mod runner;
 mod saga;
 mod selection;
 mod service_health;

@@ -124,6 +124,7 @@ fn every_printed_command_is_one_that_the_program_takes() {
                             "name" => "poison",
                             "reasons" => "throttled,transport-exception",
                             "place_name" => "work",
+                            _ if filled.ends_with("--table ") => "inbox",
                             "within" => "30s",
                             "filter" => "--type x",
                             "signature" => "f330e5307ef2f8c2",

@@ -19,8 +19,9 @@ use crate::support::row::Row;
 on_eras!([era_c C, era_e_plus EPlus] json_of_every_command_is_one_object_of_documented_fields);
 
 /// Commands that print a text as it is, or take a server of their own.
-const NO_REPORT: [&str; 13] = [
+const NO_REPORT: [&str; 14] = [
     "connect",
+    "runner",
     "completions",
     "dlq export",
     // The schemas of the tests lack the service's function; its own test makes one.

@@ -46,7 +46,7 @@ fn each_count_equals_the_rows_of_its_command() {
         assert_eq!(listed.sum::<u64>(), count, "{line}");
         compared += 1;
     }
-    assert_eq!(compared, 6);
+    assert_eq!(compared, 7);
     assert_eq!(rows(&demo, "report")[0]["needs"][1]["text"], overview["needs"][1]["text"]);
 }
 

@@ -82,7 +82,7 @@ async fn without_a_terminal_watch_can_only_print_samples() {
 }
 
 /// Presses a key that starts a change, gives the default reason, answers the question and returns to the list.
-fn decide(terminal: &mut Terminal, key: &str, answer: &str) {
+pub fn decide(terminal: &mut Terminal, key: &str, answer: &str) {
     terminal.send(key);
     terminal.expect_screen("Reason [INC-1]:");
     terminal.send("\r");
@@ -187,9 +187,7 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         ("messages have waited", "a", "check: 1 done"),
     ];
     for (row, key, result) in decisions {
-        terminal.wait_for(row, |screen| {
-            screen.contains(row) && !screen.contains("loading") && !screen.contains("removed")
-        });
+        terminal.wait_for(row, |screen| screen.contains(row) && !screen.contains("loading"));
         select(&mut terminal, row);
         decide(&mut terminal, key, "y");
         terminal.expect_screen(result);

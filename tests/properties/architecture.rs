@@ -37,8 +37,8 @@ const MAY_KNOW: [(&str, &[&str]); 21] = [
     (
         "run",
         &[
-            "cli", "commands", "context", "domain", "fleet", "globals", "help", "launch", "notify",
-            "settings", "store", "ui", "view",
+            "changes", "cli", "commands", "context", "domain", "fleet", "globals", "help", "launch",
+            "notify", "settings", "store", "ui", "view",
         ],
     ),
 ];

@@ -20,7 +20,7 @@ use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorGroupKey;
 use crate::domain::tables::table_name;
 use crate::error::Result;
-use crate::store::record::bulk::{self, Kinds, Members, Span};
+use crate::store::record::bulk::{self, Claim, Kinds, Members, Span};
 use crate::store::{AuditedTx, ReadTx};
 use crate::ui::Progress;
 
@@ -36,6 +36,8 @@ pub(super) struct Assessment {
     pub judged: u64,
     /// The predicted outcomes of all named ids, or of the first portion of a filter's matches.
     pub items: Vec<Outcome>,
+    /// All judged items that would not be changed.
+    pub refused: Vec<Uuid>,
     /// Descriptions by id, if the items are few or were named.
     subjects: BTreeMap<String, Subject>,
     /// The members grouped by table, reason, type and error, with the numbers of streams and canary messages.
@@ -165,6 +167,36 @@ impl Assessment {
         Ok(assessment)
     }
 
+    /// Like [`of_members`](Self::of_members), for matches that were read rather than stored.
+    pub async fn of_matches(
+        tx: &mut ReadTx<'_>,
+        verb: &dyn AnyVerb,
+        members: &Members,
+        matches: &[Claim],
+        options: &JudgeOptions<'_>,
+        progress: &Progress,
+    ) -> Result<Self> {
+        let count = matches.iter().map(|claim| claim.ids.len() as u64).sum();
+        let mut assessment =
+            Self { members: count, common: grouped(&Kinds::new(), count), ..Self::default() };
+        progress.begin(count);
+        let begun = Clock::now();
+        let portions =
+            matches.iter().flat_map(|claim| claim.ids.chunks(PORTION as usize).map(|ids| (claim.table, ids)));
+        for (table, ids) in portions.take_while(|_| begun.elapsed() <= TIME_LIMIT) {
+            verb.begin(table);
+            let terms = Terms { overrides: options.overrides, ..Terms::default() };
+            assessment.judge(verb.forecast(tx, ids, terms, true).await?, options, PORTION as usize);
+            progress.set(assessment.judged);
+        }
+        if assessment.judged == count {
+            assessment.count_subjects();
+        } else if let Some(kinds) = bulk::kinds_of(tx, members).await? {
+            assessment.common = grouped(&kinds, count);
+        }
+        Ok(assessment)
+    }
+
     /// Counts the matches without judging them, for sessions that cannot write a plan. Returns `None` for members that
     /// cannot be counted this way.
     pub async fn counted(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Self>> {
@@ -233,6 +265,7 @@ impl Assessment {
                 self.requirements.add(item, overrides);
                 self.count_objections(item, overrides, *asked);
             }
+            self.refused.extend((outcome.result != ItemResult::Done).then_some(item.named));
             if self.items.len() < most {
                 self.items.push(outcome);
             }

@@ -98,7 +98,7 @@ impl Preview<'_> {
         let Self { action, assessment, .. } = *self;
         let (members, judged, action, past) =
             (assessment.members, assessment.judged, action.name(), action.past());
-        if self.digest.is_none() && !self.named {
+        if self.digest.is_none() && !self.named && judged == 0 && members > 0 {
             return format!("{action}: {members} matched; the items were not checked individually");
         }
         let left = match judged - assessment.ready() {

@@ -49,7 +49,7 @@ impl Change<'_> {
     }
 
     /// With `--yes` nothing is shown, except for a warning that names the service in production.
-    async fn unassessed(&self, context: &mut Context<'_>) -> Result<Proposal> {
+    pub(super) async fn unassessed(&self, context: &mut Context<'_>) -> Result<Proposal> {
         let service = match self.production {
             true => context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?,
             false => String::new(),
@@ -118,6 +118,14 @@ impl Change<'_> {
             consent.overrides.extend(assessment.by_a_yes.iter().filter(|_| prompted));
             let refused = assessment.items.iter().filter(|item| item.result != ItemResult::Done);
             consent.left_out = refused.cloned().collect();
+        }
+        if let Some(confirmed) = &self.confirmed {
+            let shown: BTreeSet<&Uuid> = confirmed.shown.iter().collect();
+            let unseen = self.named.into_iter().flatten().filter(|id| !shown.contains(id));
+            let left_out =
+                |id: &Uuid| Outcome::new(id.to_string(), ItemResult::Skipped, "it would not be changed");
+            consent.left_out = confirmed.refused.iter().chain(unseen).map(left_out).collect();
+            consent.prompted = true;
         }
         Ok(consent)
     }

@@ -16,6 +16,7 @@ mod consent;
 mod direct;
 mod plan;
 mod preview;
+mod requested;
 
 use serde_json::{Value, json};
 use uuid::Uuid;
@@ -28,13 +29,14 @@ use super::bulk::{BulkFlags, CHUNK};
 use super::outcome::status;
 use super::report::{self, ItemReport, Stage};
 use super::requirements::{check_count, has_implied_count, warn_of_unused};
-use super::{Chosen, agree, approver, new_request, reason};
-use crate::context::Context;
+use super::{Chosen, agree, approver, new_request, reason, requests};
+use crate::context::{Context, Route};
 use crate::domain::change::{Action, Outcome};
 use crate::domain::conclusion::Conclusion;
+use crate::domain::request::Confirmed;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::{Members, choose};
+use crate::store::record::bulk::{Members, choose, drop_members};
 use crate::store::{AuditedTx, Request, Settled};
 use crate::ui::Progress;
 
@@ -52,6 +54,8 @@ struct Change<'a> {
     applies_now: bool,
     /// Whether a large change may run without `--expect` or `--max-items`.
     count_is_optional: bool,
+    /// On a runner, what the requester saw before saying yes.
+    confirmed: Option<Confirmed>,
 }
 
 /// Runs a change from selection to exit code.
@@ -70,7 +74,12 @@ pub async fn run(
     if change.named.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
         return change.report_no_ids(context);
     }
-    if change.applies_now { change.apply(context).await } else { change.preview(context).await }
+    requests::engine(context, async |context| match (context.is_requester(), change.applies_now) {
+        (true, _) if !flags.dry_run => change.request(context).await,
+        (_, true) => change.apply(context).await,
+        (_, false) => change.preview(context).await,
+    })
+    .await
 }
 
 impl<'a> Change<'a> {
@@ -93,11 +102,16 @@ impl<'a> Change<'a> {
             ..new_request(context, verb.action(), &reason(context, flags)?)?
         };
         let pace = bulk.pace.pace(verb.action(), &Value::Null);
+        let confirmed = match &context.route {
+            Route::OnRunner(requested) => requested.confirmed.clone(),
+            Route::Direct | Route::ToRunner(_) => None,
+        };
         Ok(Self {
             // With a few ids, a pace that makes no sense only draws a warning.
             pace: if named.is_some() { pace.unwrap_or_default() } else { pace? },
             production: context.settings.is_production(),
             count_is_optional: context.console.interactive()
+                || confirmed.is_some()
                 || !applies_now
                 || has_implied_count(verb.action()),
             verb,
@@ -107,6 +121,7 @@ impl<'a> Change<'a> {
             request,
             named,
             applies_now,
+            confirmed,
         })
     }
 
@@ -183,13 +198,18 @@ impl<'a> Change<'a> {
             // Fail before a plan is stored that could not be applied.
             tx.require_usable_schema().await?;
         }
-        choose(tx, &self.chosen.members, self.action()).await
+        let count = choose(tx, &self.chosen.members, self.action()).await?;
+        match &self.confirmed {
+            Some(confirmed) => Ok(count - drop_members(tx, &confirmed.shown, false).await?),
+            None => Ok(count),
+        }
     }
 
     /// Like [`select`](Self::select), but refuses a number that the operator does not expect.
     async fn select_expected(&self, tx: &mut AuditedTx<'_>) -> Result<u64> {
         let count = self.select(tx).await?;
-        if self.named.is_none() {
+        // A requester who saw the matches has already checked their number.
+        if self.named.is_none() && self.confirmed.is_none() {
             check_count(count, self.flags.expect, self.bulk.max_items, self.count_is_optional)?;
         }
         if count == 0 && matches!(self.chosen.members, Members::Tails(..)) {

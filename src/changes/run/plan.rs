@@ -14,7 +14,7 @@ use crate::domain::change::Tally;
 use crate::domain::conclusion::Conclusion;
 use crate::error::{Error, Result};
 use crate::flags::recorded;
-use crate::store::record::bulk::{Plan, choose_canary, keep_judgement};
+use crate::store::record::bulk::{Plan, choose_canary, drop_members, keep_judgement};
 use crate::store::{AuditedTx, Begun, Mode, Next, Unfinished};
 use crate::ui::Progress;
 
@@ -80,6 +80,11 @@ impl Change<'_> {
         progress: &Progress,
     ) -> Result<Proposal> {
         let service = tx.capabilities().service.clone();
+        // Chunks know nothing of the preview, so what it showed as refused must stay out of the plan.
+        let count = match &self.confirmed {
+            Some(confirmed) => count - drop_members(tx, &confirmed.refused, true).await?,
+            None => count,
+        };
         if self.applies_now && count == 0 {
             return Ok(Proposal { service, assessment: None });
         }

@@ -20,9 +20,11 @@ use crate::store::{AuditedTx, Begun, Mode, Next};
 impl Change<'_> {
     pub(super) async fn preview(&self, context: &mut Context<'_>) -> Result<Conclusion> {
         let (dry_run, overrides) = (self.flags.dry_run, self.verb.overrides());
-        let trial = if dry_run { self.try_out(context).await? } else { Trial::default() };
+        let trial =
+            if dry_run && !context.is_requester() { self.try_out(context).await? } else { Trial::default() };
         let (plan, proposal) = match self.named {
             Some(ids) => (None, self.assess_ids(context, ids, &trial).await?),
+            None if context.is_requester() => (None, self.assess_matches(context).await?.0),
             None => match self.store_plan(context, &overrides, &trial).await {
                 Ok(StoredPlan { plan, proposal }) => (Some(plan), proposal),
                 Err(error) if dry_run && cannot_write_plan(&error) => {
@@ -55,6 +57,11 @@ impl Change<'_> {
         } else {
             trial.print_why_plan_only(context.console);
             self.print_requirements(context, &assessment, awaits || trial.needs_approver, &trial);
+        }
+        if context.is_requester() {
+            context
+                .console
+                .note("Requesters get no trial run. The runner decides whether the change needs approval.");
         }
         Ok(conclusion)
     }

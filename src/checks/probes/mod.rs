@@ -14,6 +14,7 @@ mod oldest;
 mod parked_overdue;
 mod pending_approvals;
 mod poison;
+mod runner;
 pub(super) mod standby;
 mod stuck_sagas;
 
@@ -42,6 +43,7 @@ pub const PROBES: &[Probe] = &[
     library_sagas::PROBE,
     pending_approvals::PROBE,
     interrupted_operations::PROBE,
+    runner::PROBE,
     invariants::PROBE,
     instances::PROBE,
     audit_chain::PROBE,

@@ -253,6 +253,13 @@ pub struct OperationLine {
 }
 
 /// The report of `audit list` and `operation list`.
+/// Anybody can claim any actor, so show the role that the database saw. An actor is `NAME` or `NAME@HOST`.
+fn other_role(Operation { actor, database_role, .. }: &Operation) -> Option<String> {
+    let rest = actor.strip_prefix(database_role.as_str());
+    (!rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@')))
+        .then(|| format!("as {database_role}"))
+}
+
 pub static KIND: Kind<InService<OperationLine>> = Kind {
     name: "operations",
     version: 1,
@@ -264,6 +271,8 @@ pub static KIND: Kind<InService<OperationLine>> = Kind {
             .shows(|line| line.operation.started_at.into()),
         Column::new("actor", "who ran the operation")
             .shows(|line| line.operation.actor.clone().into()),
+        Column::new("role", "the database role, if the actor has another name").drawn()
+            .shows(|line| other_role(&line.operation).into()),
         Column::new("action", "the action performed")
             .shows(|line| line.operation.action.clone().into()),
         Column::new("result", "summary of the item results").drawn()

@@ -68,6 +68,10 @@ impl Check {
         State::from_word(&self.unreachable).unwrap_or(State::Unknown)
     }
 
+    pub fn acknowledges(&self) -> bool {
+        self.acknowledge.name().is_some()
+    }
+
     /// Tells this command from other `check` jobs that may post to the same webhook.
     pub fn job(&self) -> String {
         [&self.names, &self.warning, &self.critical].map(|words| words.join(",")).join(" ")

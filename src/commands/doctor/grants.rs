@@ -31,7 +31,9 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
             privileges::missing(expected.into_iter(), &role).into_iter().fold(finding, Finding::remedy),
         );
     }
-    if !purposes.contains(&Purpose::Acting) && !other.is_empty() {
+    if !purposes.contains(&Purpose::Acting) && purposes.contains(&Purpose::Requesting) {
+        findings.push(Finding::ok(CHECK, "this role can't write; it asks a runner to make its changes"));
+    } else if !purposes.contains(&Purpose::Acting) && !other.is_empty() {
         let grants = command!("migrate grants --role NAME");
         let text = format!("this role can't change messages; run {grants} to print the required grants");
         findings.push(Finding::ok(CHECK, text));

@@ -14,6 +14,7 @@ use crate::domain::tools::text::counted;
 use crate::error::{ExitStatus, Result};
 use crate::store::ReadTx;
 use crate::store::record::erasure;
+use crate::store::record::requests;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::doctor::{self, Function, Indexes, OddRows, REQUIRED, Twins};
 use crate::store::service::instances;
@@ -75,6 +76,8 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
     findings.extend(isolated("instances", found.map(|found| vec![live(&found, store.is_on_standby())]))?);
     let found = store.read_of(service, async |tx| super::health::check(tx).await).await;
     findings.extend(isolated("health", found)?);
+    let found = store.read_of(service, async |tx| runner(tx).await).await;
+    findings.extend(isolated("runner", found)?);
     let found = store.read_of(service, async |tx| doctor::twins(tx).await).await;
     findings.extend(isolated(
         "twin-dead-letters",
@@ -88,6 +91,17 @@ pub async fn check(context: &mut Context<'_>, service: &str) -> Result<Vec<Findi
     let stateless = |found: Option<OddRows>| found.iter().map(|found| stateless(found, service)).collect();
     findings.extend(isolated("inbox-state", found.map(stateless))?);
     Ok(findings)
+}
+
+/// Says nothing unless a runner has registered, or this role depends on one.
+async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
+    let runners = requests::runners(tx).await?;
+    let finding = match runners.alive {
+        0 => Finding::new(Status::Warning, "runner", runners.sentence(tx.now()))
+            .remedy(format!("start {}; until then, requesters can't make changes", command!("runner"))),
+        _ => Finding::ok("runner", runners.sentence(tx.now())),
+    };
+    Ok(Vec::from_iter((runners.seen_at.is_some() || tx.capabilities().is_requester).then_some(finding)))
 }
 
 fn era(capabilities: &Capabilities) -> Finding {

@@ -40,6 +40,10 @@ pub struct Capabilities {
     pub operator_erasure: bool,
     /// This role may read the operation records.
     pub operations_readable: bool,
+    /// Our schema has `requests`, and this role may read it.
+    pub requests_readable: bool,
+    /// This role may submit requests to a runner, and can't make changes itself.
+    pub is_requester: bool,
     /// The service's tables that this role may read, and the functions that it may call.
     pub granted: BTreeSet<String>,
 }

@@ -24,6 +24,8 @@ pub enum Unfinished {
     Items(Uuid),
     /// The repair of a saga.
     Repair,
+    /// A request, which a runner executes whether or not we wait for it.
+    Request(Uuid),
 }
 
 /// The state of the running transaction, shared with the interrupt handler.

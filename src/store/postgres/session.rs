@@ -320,6 +320,11 @@ impl Store {
         Ok(tx)
     }
 
+    /// Whether this role can only request changes. It takes one round trip, because it needs no transaction.
+    pub async fn is_requester(&mut self) -> Result<bool> {
+        Ok(self.learn_reconnecting("", None).await?.2.is_requester)
+    }
+
     /// Like [`learn`], but replaces a connection that was closed while it was idle, as by `idle_session_timeout`.
     ///
     /// That is safe because our sessions hold nothing between transactions. Only the same server is tried, since the
@@ -355,7 +360,7 @@ impl Store {
     }
 
     /// Gives up the connection, for example after it was lost.
-    pub(in crate::store) fn forget_connection(&mut self) {
+    pub fn forget_connection(&mut self) {
         self.progress.closed();
         (self.connection, self.server) = (None, None);
     }

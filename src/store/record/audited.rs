@@ -99,7 +99,10 @@ impl Store {
                 if mode == Mode::Apply && !request.named.is_empty() && leaves_record(&error) {
                     return Err(match self.record_failure(request, &error).await {
                         Ok(()) => error,
-                        Err(_) => error.hint("this failure could not be recorded in the audit log"),
+                        Err(_) => {
+                            let _ = self.rollback().await;
+                            error.hint("this failure could not be recorded in the audit log")
+                        }
                     });
                 }
                 Err(error)
@@ -179,6 +182,10 @@ impl Store {
     async fn with_missing_grants(&mut self, action: Action, error: Error) -> Error {
         if error.status() != ExitStatus::Forbidden {
             return error;
+        }
+        if self.is_requester().await.unwrap_or_default() {
+            return error
+                .hint("this command can't be sent to a runner, so it needs a role with direct access");
         }
         let missing = self.read(async |tx| privileges::missing_for(tx, action.name()).await).await;
         missing

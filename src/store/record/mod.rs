@@ -16,5 +16,6 @@ mod notifications;
 pub mod operations;
 pub mod outcomes;
 pub mod repairs;
+pub mod requests;
 pub mod retention;
 pub mod undo;

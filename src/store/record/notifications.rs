@@ -4,7 +4,7 @@ use sqlx::types::Json;
 
 use crate::domain::alert::Posted;
 use crate::error::{ExitStatus, Result};
-use crate::store::postgres::session::{Access, Store};
+use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::statement;
 use crate::store::service::capabilities::older_schema;
 
@@ -16,16 +16,11 @@ queries! {
 impl Store {
     /// Returns what a job has posted, after storing `posted` if it is given. Fails if nothing could be stored.
     pub async fn notification_state(&mut self, job: &str, posted: Option<&Posted>) -> Result<Posted> {
-        let doing = "store the notification state";
-        let mut tx = self.begin(None, Access::Write).await?;
-        tx.capabilities().require_operator_schema()?;
         let store = statement(STATE).bind(job.to_owned()).bind(posted.cloned().map(Json));
-        let (Json(state),) = tx.row(doing, store).await.map_err(|error| match error.status() {
-            ExitStatus::Schema => older_schema(),
-            _ => error,
-        })?;
-        tx.control(doing, "COMMIT").await?;
-        self.progress().closed();
-        Ok(state)
+        match self.unaudited("store the notification state", store).await {
+            Ok(mut rows) => Ok(rows.pop().map(|(Json(state),)| state).unwrap_or_default()),
+            Err(error) if error.status() == ExitStatus::Schema => Err(older_schema()),
+            Err(error) => Err(error),
+        }
     }
 }

@@ -168,8 +168,10 @@ fn choose(relations: Vec<Relation>, Wanted { schema, search_path }: Wanted<'_>) 
         Some(relation.schema.as_str()) == chosen
             || (dead_letters_in_public && relation.schema == "public" && relation.relation == DEAD_LETTERS)
     };
-    let is_ours =
-        |name: &str| relations.iter().any(|one| one.schema == OPERATOR_SCHEMA && one.relation == name);
+    let ours =
+        |name: &str| relations.iter().find(|one| one.schema == OPERATOR_SCHEMA && one.relation == name);
+    let is_ours = |name: &str| ours(name).is_some();
+    let may_use = |name: &str| ours(name).is_some_and(|one| one.usable && one.readable);
     Capabilities {
         unknown: relations.iter().filter(home).flat_map(Relation::unknown).collect(),
         estimated_rows: relations.iter().filter(home).map(|one| (one.relation.clone(), one.rows)).collect(),
@@ -194,14 +196,9 @@ fn choose(relations: Vec<Relation>, Wanted { schema, search_path }: Wanted<'_>) 
             })
             .map(|relation| relation.relation.clone())
             .collect(),
-        operations_readable: ["operations", "items"].iter().all(|name| {
-            relations.iter().any(|relation| {
-                relation.schema == OPERATOR_SCHEMA
-                    && relation.relation == *name
-                    && relation.usable
-                    && relation.readable
-            })
-        }),
+        operations_readable: may_use("operations") && may_use("items"),
+        requests_readable: may_use("requests"),
+        is_requester: may_use("submit_request()") && ours("operations").is_some_and(|one| !one.insertable),
         ..Capabilities::default()
     }
 }
@@ -215,6 +212,7 @@ struct Relation {
     relation: String,
     usable: bool,
     readable: bool,
+    insertable: bool,
     columns: BTreeSet<String>,
     /// The columns that have a default or are NOT NULL.
     filled: BTreeSet<String>,
@@ -251,6 +249,7 @@ impl FromRow<'_, PgRow> for Relation {
             rows: row.try_get::<Option<f32>, _>("reltuples")?.unwrap_or_default() as i64,
             usable: row.try_get("usable")?,
             readable: row.try_get("readable")?,
+            insertable: row.try_get("insertable")?,
         })
     }
 }
@@ -271,6 +270,7 @@ mod tests {
             relation,
             usable: true,
             readable: false,
+            insertable: false,
             columns: BTreeSet::new(),
             filled: BTreeSet::new(),
             triggers: Vec::new(),

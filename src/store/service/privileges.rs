@@ -60,6 +60,12 @@ pub const READ: &str = "read";
 /// The verb for approving plans. An approver needs no other verb.
 pub const APPROVE: &str = "approve";
 
+/// The verb for asking a runner to make changes.
+pub const REQUEST: &str = "request";
+
+/// The verb for executing requests. A runner also needs the verbs of the changes themselves.
+pub const RUN: &str = "runner";
+
 /// The verb for sending the notifications that the service's functions queue during a change. Without its privileges,
 /// the service sends them a little later.
 pub const RING: &str = "ring";
@@ -72,6 +78,10 @@ pub enum Purpose {
     Acting,
     /// Reading, and approving the plans of others.
     Approving,
+    /// Reading, and asking a runner to make changes.
+    Requesting,
+    /// Making the changes that others request.
+    Running,
 }
 
 impl Purpose {
@@ -80,7 +90,14 @@ impl Purpose {
         let holds = |verb: &str, privilege: &str| {
             privileges.iter().any(|one| one.held && one.verb == verb && one.privilege == privilege)
         };
-        let further = [(Self::Acting, holds("park", "UPDATE")), (Self::Approving, holds(APPROVE, "EXECUTE"))];
+        // Operators share the requester's other privileges.
+        let submits = privileges.iter().any(|one| one.held && one.object.contains(".submit_request("));
+        let further = [
+            (Self::Acting, holds("park", "UPDATE")),
+            (Self::Approving, holds(APPROVE, "EXECUTE")),
+            (Self::Requesting, submits),
+            (Self::Running, holds(RUN, "INSERT")),
+        ];
         let further = further.into_iter().filter_map(|(purpose, holds)| holds.then_some(purpose));
         [Self::Looking].into_iter().chain(further).collect()
     }
@@ -89,7 +106,9 @@ impl Purpose {
         match verb {
             "read" | "audit" => true,
             APPROVE => self == Self::Approving,
-            _ => self == Self::Acting,
+            REQUEST => self == Self::Requesting,
+            RUN => self == Self::Running,
+            _ => matches!(self, Self::Acting | Self::Running),
         }
     }
 }
@@ -139,6 +158,8 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
         table(verb, "finding_changes", &["INSERT"]);
     }
     table("invariant check", "invariant_checks", &["INSERT", "UPDATE"]);
+    table(RUN, "runners", &["INSERT", "UPDATE", "DELETE"]);
+    table(RUN, "requests", &["UPDATE", "DELETE"]);
     table("prune", "operations", &["INSERT", "UPDATE"]);
     table("prune", "items", &["INSERT", "UPDATE"]);
     let changes = WORK_VERBS
@@ -172,6 +193,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     }
     call("audit", &["is_approved", "money_at_risk", "record_look", "items_digest", "prunes_of"]);
     call("audit", &["notification_state"]);
+    call(REQUEST, &["submit_request", "cancel_request", "needs_approval"]);
     call(APPROVE, &["decide_operation"]);
     call("promote", &["mark_dead_letter_permanently_failed", "schedule_next_dead_letter_attempt"]);
     call("retry", &["compute_partition"]);
@@ -186,7 +208,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     call("release-cohort", &[RELEASE]);
     needs.retain(|(verb, ..)| {
         dead_letters
-            || matches!(*verb, "read" | "undo" | "prune" | "acknowledge" | "audit" | APPROVE)
+            || matches!(*verb, "read" | "undo" | "prune" | "acknowledge" | "audit" | APPROVE | REQUEST | RUN)
             || WORK_VERBS.contains(verb)
             || FINDING_VERBS.contains(verb)
             || REPAIR_VERBS.contains(verb)

@@ -227,6 +227,9 @@ impl Board {
             None if self.page().selection().is_some_and(|line| line.row().gone) => {
                 self.refuse("This row is no longer there.")
             }
+            None if self.page().selection().is_some_and(|line| line.section.is_loading()) => {
+                self.refuse("This list is still loading.")
+            }
             None => self.refuse(&format!("`{key}` works on {}.", binding.works_on)),
         }
     }

@@ -161,9 +161,7 @@ fn row(line: Line<'_>, is_selected: bool, folded: usize, now: Instant, width: u1
     let age = row.at.and_then(|at| now.since(at)).map(|age| format!("{:>7}", coarse(age)));
     let right = match line.row {
         _ if row.gone => "removed".to_owned(),
-        None if section.listing.is_some() && !section.is_current && section.rows.is_empty() => {
-            "loading…".to_owned()
-        }
+        None if section.is_loading() => "loading…".to_owned(),
         None if folded > 0 => format!("Enter shows {folded} more"),
         _ => {
             let extra = Some(row.extra.clone()).filter(|_| width >= WIDE);

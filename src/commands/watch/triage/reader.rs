@@ -192,7 +192,10 @@ impl Reader<'_> {
             audit::list(tx, &filter, TimeOrder::Newest, None, RECENT_OPERATIONS).await
         };
         let mut operations = self.context.store.read_bare(list).await?;
-        operations.retain(|operation| operation.actor == actor && operation.argv.get(1..) == Some(&argv));
+        // A runner records the command line in the form in which it was requested.
+        let is_this =
+            |one: &Operation| one.argv.get(1..) == Some(&argv) || one.selection.get("runner").is_some();
+        operations.retain(|operation| operation.actor == actor && is_this(operation));
         Ok(operations)
     }
 }

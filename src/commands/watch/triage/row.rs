@@ -127,6 +127,11 @@ pub struct Section {
 }
 
 impl Section {
+    /// Whether its rows have yet to be read for the first time.
+    pub fn is_loading(&self) -> bool {
+        self.listing.is_some() && !self.is_current && self.rows.is_empty()
+    }
+
     pub fn new(band: Band, heading: Row) -> Self {
         let (check, listing, rows) = Default::default();
         Self { band, heading, critical: false, check, listing, rows, is_current: false, expanded: false }

@@ -11,8 +11,9 @@ mod standing;
 mod warnings;
 
 use serde_json::Value;
-use sqlx::FromRow;
+use sqlx::postgres::PgRow;
 use sqlx::types::Json;
+use sqlx::{FromRow, Row};
 use uuid::Uuid;
 
 pub use self::canary::{canary, choose_canary, keep_judgement, waiting};
@@ -28,7 +29,7 @@ use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
 use crate::store::postgres::query::Query;
-use crate::store::postgres::read::read;
+use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::filters::{self, FilterContext};
@@ -94,6 +95,13 @@ queries! {
     WORK_ROW_KEYS = around_work_rows(sql!("record/bulk/choose_work_rows.sql"), "
         SELECT p.source_table, p.message_id, p.stream_id, p.created_at
         FROM passing AS p", ") AS c");
+
+    // $1 operation  $2 ids
+    DROP_AMONG = ["
+        DELETE FROM whizbang_operator.members AS m WHERE m.operation_id = $1 AND m.id = ANY ($2::uuid[])"];
+    DROP_OTHERS = ["
+        DELETE FROM whizbang_operator.members AS m
+        WHERE m.operation_id = $1 AND NOT EXISTS (SELECT FROM unnest($2::uuid[]) AS kept (id) WHERE kept.id = m.id)"];
 
     // Removes and returns all members of an operation that runs in one transaction.
     // $1 operation
@@ -270,10 +278,9 @@ struct ClaimRow {
 /// Members are in stream order. A promote reverses that, because removing a row lets its followers run.
 pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -> Result<u64> {
     let operation = tx.operation_id();
-    let last_first = action == Action::Promote;
     let choose = match members {
         Members::Ids(ids) => {
-            let (note, order) = match (last_first, tx.capabilities().dead_letters()) {
+            let (note, order) = match (action == Action::Promote, tx.capabilities().dead_letters()) {
                 (true, _) => (CHOOSE_IDS, Some(ORDER_IDS_TO_PROMOTE)),
                 (false, true) => {
                     let order = ORDER_IDS_OF_DEAD_LETTERS;
@@ -290,6 +297,55 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
             let Some(order) = order else { return Ok(ids.len() as u64) };
             statement(order).bind(operation)
         }
+        members => selection(tx, operation, members, action).await?,
+    };
+    tx.execute("select the items", choose).await
+}
+
+/// Like [`choose`], but returns the members instead of storing them, so it needs no write privilege.
+pub async fn matches(tx: &mut ReadTx<'_>, members: &Members, action: Action) -> Result<Vec<Claim>> {
+    if let Members::Ids(ids) = members {
+        return Ok(vec![Claim::named(ids)]);
+    }
+    // Every selection is an INSERT .. SELECT with the same leading columns.
+    let select = selection(tx, Uuid::nil(), members, action).await?.without_insert();
+    let mut found = Vec::new();
+    let take = |Match(member)| found.push(member);
+    tx.each("select the items", select, take).await?;
+    found.sort_unstable_by_key(|member| member.ordinal);
+    Ok(found.chunk_by(|one, next| one.work_table == next.work_table).map(Claim::of).collect())
+}
+
+/// A member as a selection would insert it: operation, ordinal, id, table and, except in an undo, the message id.
+struct Match(Member);
+
+impl FromRow<'_, PgRow> for Match {
+    fn from_row(row: &PgRow) -> Result<Self, sqlx::Error> {
+        let ordinal =
+            row.try_get::<i32, _>(1).or_else(|_| row.try_get::<i64, _>(1).map(|wide| wide as i32))?;
+        let id = row.try_get(2)?;
+        let is_work_row = row.len() == 6 && row.try_get::<Option<Uuid>, _>(4)? == Some(id);
+        Ok(Self(Member { ordinal, id, work_table: if is_work_row { row.try_get(3)? } else { None } }))
+    }
+}
+
+/// Removes the members that are among `ids` or, unless `among` is set, those that are not. Returns their number.
+pub async fn drop_members(tx: &mut AuditedTx<'_>, ids: &[Uuid], among: bool) -> Result<u64> {
+    let drop =
+        statement(if among { DROP_AMONG } else { DROP_OTHERS }).bind(tx.operation_id()).bind(ids.to_vec());
+    tx.execute("leave out what was not confirmed", drop).await
+}
+
+/// The statement that stores the members, unless they are explicit ids.
+async fn selection(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    members: &Members,
+    action: Action,
+) -> Result<Statement> {
+    let last_first = action == Action::Promote;
+    Ok(match members {
+        Members::Ids(_) => return Err(Error::bug("explicit ids need no selection")),
         Members::Quarantined(stream) => {
             statement(CHOOSE_QUARANTINED).bind(operation).bind(tx.service()).bind(stream.to_string())
         }
@@ -300,30 +356,34 @@ pub async fn choose(tx: &mut AuditedTx<'_>, members: &Members, action: Action) -
         Members::DoneBy { operation: undone, by_message } => {
             statement(CHOOSE_DONE).bind(operation).bind(*undone).bind(*by_message)
         }
-        Members::DeadLetters(filter) => passing(tx, CHOOSE_DEAD_LETTERS, filter).await?,
+        Members::DeadLetters(filter) => passing(tx, CHOOSE_DEAD_LETTERS, filter, operation).await?,
         Members::Messages(filter, came_back) => {
             let holds_older = tx.capabilities().recovery().follows_message;
-            passing(tx, CHOOSE_MESSAGES, filter).await?.bind(*came_back).bind(holds_older)
+            passing(tx, CHOOSE_MESSAGES, filter, operation).await?.bind(*came_back).bind(holds_older)
         }
         Members::Swept(filter, generation) => {
             let left_alone = dispositions::left_by_sweep(tx);
-            passing(tx, CHOOSE_SWEPT, filter).await?.bind(generation.clone()).bind(left_alone)
+            passing(tx, CHOOSE_SWEPT, filter, operation).await?.bind(generation.clone()).bind(left_alone)
         }
-        Members::Finished(filter) => passing(tx, CHOOSE_FINISHED, filter).await?,
+        Members::Finished(filter) => passing(tx, CHOOSE_FINISHED, filter, operation).await?,
         Members::Purged(purge) => statement(CHOOSE_PURGED).bind(operation).bind(*purge),
         Members::WorkRows(filter) => {
             let admitted = judged::work_rows(tx, filter).await?;
             filters::work_rows(WORK_ROW_KEYS, filter, &admitted, tx.now()).bind(operation).bind(last_first)
         }
-    };
-    tx.execute("select the items", choose).await
+    })
 }
 
 /// Binds `filter` and the operation to a statement that selects dead letters.
-async fn passing(tx: &mut AuditedTx<'_>, choose: Query, filter: &DeadLetterFilter) -> Result<Statement> {
+async fn passing(
+    tx: &mut ReadTx<'_>,
+    choose: Query,
+    filter: &DeadLetterFilter,
+    operation: Uuid,
+) -> Result<Statement> {
     tx.capabilities().require_dead_letters()?;
     let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    Ok(filters::dead_letters(choose, filter, &admitted, FilterContext::by(tx)).bind(tx.operation_id()))
+    Ok(filters::dead_letters(choose, filter, &admitted, FilterContext::by(tx)).bind(operation))
 }
 
 /// Removes all members so that this transaction can process them. Each claim covers one work table.

@@ -29,7 +29,7 @@ SELECT c.relnamespace::pg_catalog.regnamespace::text AS schema, c.relname::text 
        }'::name[]) THEN ARRAY(
            SELECT t.tgname FROM pg_catalog.pg_trigger AS t WHERE t.tgrelid = c.oid AND NOT t.tgisinternal
        ) END AS triggers,
-       c.reltuples
+       c.reltuples, pg_catalog.has_table_privilege(c.oid, 'INSERT') AS insertable
 FROM pg_catalog.pg_class AS c
 WHERE c.relname = ANY ('{
     wh_outbox, wh_inbox, wh_inbox_state, wh_perspective_events, wh_perspective_cursors, wh_active_streams,
@@ -40,17 +40,17 @@ WHERE c.relname = ANY ('{
     wh_archive_restore_requests, wh_receptor_handled, wh_receptor_handled_coverage, wh_perspective_applied,
     wh_collective_apply_progress,
     wh_role_assignments, wh_published_partition_assignment, wh_perspective_registry, wh_unique_emission_claims,
-    operations, items, approvals, findings, repairs, pruned,
+    operations, items, approvals, findings, repairs, pruned, requests,
     idx_outbox_stream_run, wh_dead_letters_source_lookup_idx
 }'::name[])
 UNION ALL
 -- The service functions that whizbang adapts to.
 SELECT p.pronamespace::pg_catalog.regnamespace::text, p.proname::text || '()',
        pg_catalog.has_schema_privilege(p.pronamespace, 'USAGE'), pg_catalog.has_function_privilege(p.oid, 'EXECUTE'),
-       NULL, NULL, NULL
+       NULL, NULL, NULL, false
 FROM pg_catalog.pg_proc AS p
 WHERE p.proname = ANY ('{
     wh_instance_may_claim, wh_role_is_held, wh_partition_map_is_valid,
     wh_instance_is_live, ring_doorbells, release_held_dead_letter_cohort, wh_drop_exhausted_inbox_rows,
-    erase_items
+    erase_items, submit_request
 }'::name[]);

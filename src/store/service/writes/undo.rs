@@ -185,7 +185,7 @@ pub async fn put_back(
         let flag = statement(FLAG_REWINDS)
             .bind(inserted.iter().copied().collect::<Vec<_>>())
             .bind(tx.capabilities().orders_by_version());
-        tx.execute("flag the projections that have to rewind", flag).await?;
+        tx.enqueue("flag the projections that have to rewind", flag).await?;
     }
     Ok(inserted)
 }

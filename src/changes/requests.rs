@@ -1,0 +1,219 @@
+//! Hands a confirmed change to a runner, and prints the runner's reply as if the change had been made here.
+
+use std::time::{Duration, Instant};
+
+use clap::ValueEnum;
+use uuid::Uuid;
+
+use super::outcome::status;
+use super::{approver, follow_up, report};
+use crate::context::{Context, Route};
+use crate::domain::conclusion::Conclusion;
+use crate::domain::printed::command;
+use crate::domain::request::{CommandParts, Confirmed, Presentation, Reply, Submission};
+use crate::domain::tools::ids::parse_uuid;
+use crate::error::{Error, ExitStatus, Result};
+use crate::store::record::bulk::{Operation, totals};
+use crate::store::record::requests;
+use crate::store::{ReadTx, Request, Unfinished};
+
+const POLL: Duration = Duration::from_millis(200);
+/// How long to wait for a runner to take over a change that has started, as during a rolling restart.
+const TAKEOVER: Duration = Duration::from_secs(30);
+
+/// What the engine has learned that the command line doesn't say.
+#[derive(Default)]
+pub(super) struct Additions {
+    /// All given ids, including those from standard input and files.
+    pub ids: Vec<String>,
+    /// The operation to undo. By the time the runner looks, another change may be the last one.
+    pub operation: Option<Uuid>,
+    /// The override flags, including those that a yes at the prompt granted.
+    pub overrides: Vec<&'static str>,
+    pub confirmed: Option<Confirmed>,
+}
+
+/// Runs the engine's part of a command. A runner replies with only what that part prints.
+pub(super) async fn engine(
+    context: &mut Context<'_>,
+    work: impl AsyncFnOnce(&mut Context<'_>) -> Result<Conclusion>,
+) -> Result<Conclusion> {
+    if matches!(context.route, Route::OnRunner(_)) {
+        context.console.take_transcript();
+    }
+    let result = work(context).await;
+    if let Route::OnRunner(requested) = &mut context.route {
+        requested.transcript = context.console.take_transcript();
+    }
+    result
+}
+
+/// The error for a change that nobody would execute.
+pub fn no_runner() -> Error {
+    Error::new(
+        ExitStatus::Unavailable,
+        "no runner is alive, and this role can only request changes; nothing was changed",
+    )
+    .hint(format!(
+        "ask whoever operates {} to start it, or use a role with direct access",
+        command!("runner")
+    ))
+}
+
+pub(super) async fn submit(
+    context: &mut Context<'_>,
+    request: &Request,
+    additions: Additions,
+) -> Result<Conclusion> {
+    let Route::ToRunner(typed) = &context.route else {
+        return Err(Error::bug("a direct change was submitted"));
+    };
+    let mut parts = typed.clone();
+    let input = complete(&mut parts, request, &additions);
+    let submission = Submission {
+        words: parts.words(),
+        input,
+        actor: Some(request.actor.name.clone()),
+        confirmed: additions.confirmed,
+        presentation: presentation(context),
+    };
+    let service = context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?;
+    let id = context.store.submit_request(&service, submission).await?.ok_or_else(no_runner)?;
+    // `operation apply` and the like are about the operation that they name.
+    let operation = if parts.path.starts_with("operation ") && additions.operation.is_none() {
+        request.operation_id
+    } else {
+        id
+    };
+    context.store.progress().under_way(Some(Unfinished::Request(operation)));
+    let reply = wait(context, id, operation, request.action.name()).await?;
+    context.store.progress().under_way(None);
+    print(context, reply)
+}
+
+/// Makes the command line independent of this machine, and returns its standard input.
+fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) -> String {
+    parts.options.retain(|option| !option.starts_with("--reason=") && !option.starts_with("--ticket="));
+    parts.options.push(format!("--reason={}", request.reason));
+    parts.options.extend(request.ticket.iter().map(|ticket| format!("--ticket={ticket}")));
+    let granted: Vec<&str> = additions.overrides.iter().copied().filter(|flag| !parts.has(flag)).collect();
+    parts.options.extend(granted.into_iter().map(str::to_owned));
+    if let Some(operation) = additions.operation {
+        parts.positionals = vec![operation.to_string()];
+    }
+    let note = (parts.path == "dlq note").then(|| parts.positionals.pop()).flatten();
+    let has_list = parts.positionals.iter().any(|word| word == "-" || word.starts_with('@'));
+    if has_list {
+        parts.positionals = vec!["-".to_owned()];
+    }
+    parts.positionals.extend(note);
+    // A malformed id must stay one word, and must not look like the heading of a table.
+    let line =
+        |id: &String| if parse_uuid(id).is_ok() { format!("{id}\n") } else { "malformed\n".to_owned() };
+    additions.ids.iter().filter(|_| has_list).map(line).collect()
+}
+
+fn presentation(context: &Context<'_>) -> Presentation {
+    let layout = context.console.layout();
+    Presentation {
+        format: layout
+            .format
+            .to_possible_value()
+            .map(|value| value.get_name().to_owned())
+            .unwrap_or_default(),
+        columns: layout.columns.clone(),
+        width: layout.width.and_then(|width| width.try_into().ok()),
+        wide: layout.wide,
+        exact: layout.exact,
+        absolute: layout.absolute,
+        fail_if_empty: context.globals.output.fail_if_empty,
+        connection: context.globals.connection.printed(),
+    }
+}
+
+async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str) -> Result<Reply> {
+    let progress = context.console.progress(&format!("{action} on the runner"), None);
+    let check = format!("check on it with {}", command!("operation show {operation}"));
+    let (mut runner_seen, mut total) = (Instant::now(), None);
+    loop {
+        tokio::time::sleep(POLL).await;
+        let read = async |tx: &mut ReadTx<'_>| {
+            Ok((requests::status(tx, id).await?, requests::runners(tx).await?, totals(tx, operation).await?))
+        };
+        let (status, runners, tally) = context
+            .store
+            .read(read)
+            .await
+            .map_err(|error| error.hint(format!("the runner continues; {check}")))?;
+        if let Some(tally) = tally {
+            if total.replace(tally.matched()).is_none() {
+                progress.begin(tally.matched());
+            }
+            progress.set(tally.matched() - tally.pending);
+        }
+        let unavailable = |what: &str| Error::new(ExitStatus::Unavailable, what);
+        match (status.outcome, status.state.as_str()) {
+            (Some(reply), _) => return Ok(reply.0),
+            (None, "cancelled") => {
+                return Err(Error::conflict("the request was cancelled; nothing was changed"));
+            }
+            (None, "expired") if tally.is_none() => {
+                return Err(unavailable(
+                    "the request expired before a runner could execute it; nothing was changed",
+                ));
+            }
+            (None, "expired") => return Err(unavailable("no runner could finish the request").hint(check)),
+            _ if runners.alive > 0 => runner_seen = Instant::now(),
+            _ if context.store.cancel_request(id).await? => return Err(no_runner()),
+            _ if runner_seen.elapsed() > TAKEOVER => {
+                let error = unavailable("the runner stopped during the change");
+                return Err(error
+                    .hint("a runner that starts within 10 minutes will continue it")
+                    .hint(check));
+            }
+            _ => {}
+        }
+    }
+}
+
+fn print(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
+    let console = &mut *context.console;
+    // The runner has no terminal, so its suggestions have a placeholder for the reason.
+    let placeholder = if console.interactive() { " --reason '..'" } else { "" };
+    let local = |text: &String| text.replace(placeholder, "");
+    reply.warnings.iter().for_each(|warning| console.warn(&local(warning)));
+    let printed = console.print(&reply.output);
+    reply.notes.iter().for_each(|note| console.note(&local(note)));
+    let known =
+        ExitStatus::ALL.into_iter().map(|(status, _)| status).find(|status| *status as u8 == reply.exit_code);
+    let status = known.unwrap_or(ExitStatus::Failed);
+    if let Some(message) = &reply.error {
+        return Err(reply.hints.iter().map(local).fold(Error::new(status, message), Error::hint));
+    }
+    printed.map_err(|error| error.hint("the runner has finished; only its output was lost"))?;
+    Ok(Conclusion { made: reply.made, ..status.into() })
+}
+
+/// Reports on an operation that an earlier attempt at the request has taken as far as it can go.
+pub async fn report_earlier_attempt(
+    context: &mut Context<'_>,
+    id: Uuid,
+    operation: &Operation,
+    is_plan_only: bool,
+) -> Result<Conclusion> {
+    engine(context, async |context| {
+        let tally = operation.tally();
+        report::report_recorded(context, id, &operation.action, tally).await?;
+        operation.action().into_iter().for_each(|action| follow_up(context.console, action, id, tally));
+        match operation.state.as_str() {
+            "planned" | "awaiting-approval" if is_plan_only => Ok(ExitStatus::Ok.into()),
+            "awaiting-approval" => Err(approver::missing(id, &operation.action)),
+            "running" if operation.plan_digest.is_none() => Err(Error::conflict(
+                "the runner stopped during the repair",
+            )
+            .hint("run the same command again; it checks the repair's progress and won't repeat any work")),
+            _ => Ok(Conclusion { made: (tally.done > 0).then_some(id), ..status(tally).into() }),
+        }
+    })
+    .await
+}

@@ -1,0 +1,85 @@
+//! A change by a role that can't write: a read-only preview and the usual prompt, then a request to a runner.
+
+use uuid::Uuid;
+
+use super::Change;
+use super::plan::Proposal;
+use crate::changes::assessment::{Assessment, JudgeOptions};
+use crate::changes::requests::{self, Additions};
+use crate::changes::requirements::check_count;
+use crate::changes::trial::Trial;
+use crate::context::Context;
+use crate::domain::conclusion::Conclusion;
+use crate::domain::request::Confirmed;
+use crate::domain::tools::text::counted;
+use crate::error::{ExitStatus, Result};
+use crate::store::ReadTx;
+use crate::store::record::bulk::{Members, matches};
+
+impl Change<'_> {
+    pub(super) async fn request(&self, context: &mut Context<'_>) -> Result<Conclusion> {
+        let mut additions = Additions::default();
+        match &self.chosen.members {
+            Members::Ids(ids) | Members::Tails(ids, _) => {
+                additions.ids =
+                    ids.iter().map(Uuid::to_string).chain(self.chosen.malformed.iter().cloned()).collect();
+            }
+            Members::DoneBy { operation, .. } => additions.operation = Some(*operation),
+            _ => {}
+        }
+        if self.applies_now {
+            let (proposal, shown) = match self.named {
+                _ if self.flags.yes || !context.console.interactive() => {
+                    (self.unassessed(context).await?, Vec::new())
+                }
+                Some(ids) => (self.assess_ids(context, ids, &Trial::default()).await?, ids.to_vec()),
+                None => self.assess_matches(context).await?,
+            };
+            additions.overrides = self.ask(context, &proposal)?.overrides;
+            additions.confirmed =
+                proposal.assessment.map(|assessment| Confirmed { shown, refused: assessment.refused });
+        }
+        let is_planned = |confirmed: &&Confirmed| {
+            self.named.is_none()
+                && (self.needs_plan() || !self.fits_one_transaction(confirmed.shown.len() as u64))
+        };
+        let left_out =
+            additions.confirmed.as_ref().filter(is_planned).map_or(0, |confirmed| confirmed.refused.len());
+        let conclusion = requests::submit(context, &self.request, additions).await?;
+        if left_out == 0 {
+            return Ok(conclusion);
+        }
+        context.console.note(&format!(
+            "left out {} that the preview showed as skipped",
+            counted(left_out, "item", "items")
+        ));
+        Ok(match (conclusion.status, conclusion.made) {
+            (ExitStatus::Ok, Some(_)) => conclusion.with_status(ExitStatus::Partial),
+            (ExitStatus::Ok, None) => conclusion.with_status(ExitStatus::Conflict),
+            _ => conclusion,
+        })
+    }
+
+    /// Assesses the matches of a filter in a read-only transaction, and returns their ids too.
+    pub(super) async fn assess_matches(&self, context: &mut Context<'_>) -> Result<(Proposal, Vec<Uuid>)> {
+        let (overrides, trial, progress) = (self.verb.overrides(), Trial::default(), self.progress(context));
+        let assess = async |tx: &mut ReadTx<'_>| {
+            let members = &self.chosen.members;
+            let claims = matches(tx, members, self.action()).await?;
+            let ids: Vec<Uuid> = claims.iter().flat_map(|claim| claim.ids.iter().copied()).collect();
+            check_count(ids.len() as u64, self.flags.expect, self.bulk.max_items, self.count_is_optional)?;
+            self.require_canary_choice(ids.len() as u64)?;
+            let options = JudgeOptions {
+                overrides: &overrides,
+                trial: &trial,
+                asked: self.applies_now && ids.len() == 1,
+            };
+            let assessment =
+                Assessment::of_matches(tx, self.verb, members, &claims, &options, &progress).await?;
+            Ok((Proposal { service: tx.capabilities().service.clone(), assessment: Some(assessment) }, ids))
+        };
+        let assessed = context.store.read(assess).await?;
+        context.adopt_server_clock();
+        Ok(assessed)
+    }
+}

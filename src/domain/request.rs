@@ -1,0 +1,83 @@
+//! What a requester sends to a runner, and what comes back. The runner trusts none of what it receives.
+
+use serde::{Deserialize, Serialize};
+use uuid::Uuid;
+
+use super::printed::Connection;
+
+/// A command line in parts, without the flags that all commands share.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct CommandParts {
+    /// Such as `dlq hold`.
+    pub path: String,
+    /// Each as `--name` or `--name=value`.
+    pub options: Vec<String>,
+    pub positionals: Vec<String>,
+}
+
+impl CommandParts {
+    /// The command line without the program's name. A positional can't be mistaken for an option.
+    pub fn words(&self) -> Vec<String> {
+        let separator = (!self.positionals.is_empty()).then(|| "--".to_owned());
+        let path = self.path.split(' ').map(str::to_owned);
+        path.chain(self.options.iter().cloned())
+            .chain(separator)
+            .chain(self.positionals.iter().cloned())
+            .collect()
+    }
+
+    pub fn has(&self, flag: &str) -> bool {
+        self.options.iter().any(|option| option.split('=').next() == Some(flag))
+    }
+}
+
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Submission {
+    /// See [`CommandParts::words`].
+    pub words: Vec<String>,
+    /// The command's standard input.
+    pub input: String,
+    /// The name that the requester claims. Only their database role is known for certain.
+    pub actor: Option<String>,
+    /// `None` if there was no prompt.
+    pub confirmed: Option<Confirmed>,
+    pub presentation: Presentation,
+}
+
+/// What the requester saw before saying yes. It can only narrow the change.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+pub struct Confirmed {
+    pub shown: Vec<Uuid>,
+    /// Those of `shown` that would not have been changed.
+    pub refused: Vec<Uuid>,
+}
+
+/// How to format the result for the requester.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Presentation {
+    pub format: String,
+    pub columns: Option<Vec<String>>,
+    pub width: Option<u16>,
+    pub wide: bool,
+    pub exact: bool,
+    pub absolute: bool,
+    pub fail_if_empty: bool,
+    /// For the commands that the result suggests.
+    pub connection: Connection,
+}
+
+/// What the command printed on the runner, and how it ended.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Reply {
+    pub exit_code: u8,
+    pub output: String,
+    pub warnings: Vec<String>,
+    pub notes: Vec<String>,
+    /// The operation, if it changed anything.
+    pub made: Option<Uuid>,
+    pub error: Option<String>,
+    pub hints: Vec<String>,
+}

@@ -1,0 +1,31 @@
+-- One poll of a runner: renews its heartbeat, ends the requests that are too old, and claims some of the others.
+--
+-- A running request is orphaned if its runner has stopped, has been silent for 10 seconds, or is this one and no longer
+-- works on it. Running it again is safe, because its id is that of its operation.
+-- $1 runner  $2 service  $3 host  $4 environment  $5 seconds for which it counts as alive
+-- $6 the requests that it is working on  $7 how many more it takes
+WITH heartbeat AS (
+    INSERT INTO whizbang_operator.runners (runner_id, service, host, environment, seen_at, expected_until)
+    SELECT $1, $2, $3, $4, now(), now() + make_interval(secs => $5::int)
+    -- Most polls write nothing.
+    WHERE NOT EXISTS (SELECT FROM whizbang_operator.runners AS r WHERE r.runner_id = $1 AND r.seen_at > now() - interval '2 seconds')
+    ON CONFLICT (runner_id) DO UPDATE SET seen_at = excluded.seen_at, expected_until = excluded.expected_until
+), free AS MATERIALIZED (
+    SELECT q.request_id,
+           CASE q.state WHEN 'waiting' THEN q.expires_at < now()
+                        ELSE (r.seen_at > now() - interval '10 minutes') IS NOT TRUE OR q.attempts >= 10
+           END AS is_over
+    FROM whizbang_operator.requests AS q
+    LEFT JOIN whizbang_operator.runners AS r ON r.runner_id = q.runner_id
+    WHERE q.service = $2 AND q.state IN ('waiting', 'running') AND q.request_id <> ALL ($6::uuid[])
+      AND (q.state = 'waiting' OR q.runner_id = $1
+           OR (r.seen_at > now() - interval '10 seconds' AND r.expected_until > now()) IS NOT TRUE)
+    FOR NO KEY UPDATE OF q SKIP LOCKED
+), expired AS (
+    UPDATE whizbang_operator.requests AS q SET state = 'expired', command = NULL
+    WHERE q.request_id IN (SELECT free.request_id FROM free WHERE free.is_over)
+)
+UPDATE whizbang_operator.requests AS q
+SET state = 'running', runner_id = $1, runner_role = session_user, attempts = q.attempts + 1
+WHERE q.request_id IN (SELECT free.request_id FROM free WHERE NOT free.is_over ORDER BY 1 LIMIT $7::int)
+RETURNING q.request_id, q.database_role::text, coalesce(q.command, 'null')::text AS command

@@ -1,0 +1,193 @@
+//! Runners and requesters that are missing, stopped or killed.
+
+use nix::sys::signal::Signal;
+
+use super::{HELD, Team};
+use crate::support::command::{Running, Whizbang};
+use crate::support::pooler::Pooler;
+
+const OPEN: &str = "SELECT count(*) FROM whizbang_operator.requests WHERE state IN ('waiting', 'running')";
+
+/// Requests a slow replay of twelve new dead letters, and waits until it has started.
+async fn slow_replay(team: &Team) -> Running {
+    team.dead_letters(12).await;
+    let args = ["replay", "--all", "--expect", "12", "--chunk", "1", "--rate", "5/s", "--yes", "-o", "json"];
+    let requester = team.change(&args).spawn();
+    team.db.until("SELECT count(*) > 1 FROM wh_outbox").await;
+    requester
+}
+
+async fn each_was_replayed_once(team: &Team) {
+    team.db.until(&format!("SELECT ({OPEN}) = 0")).await;
+    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 12);
+    let recorded = "SELECT array_agg(state || ' ' || done) FROM whizbang_operator.operations";
+    assert_eq!(team.db.scalar::<Vec<String>>(recorded).await, ["settled 12"]);
+    team.audit_log_is_intact();
+}
+
+#[tokio::test]
+async fn without_a_runner_nothing_is_left_to_run_later() {
+    let team = Team::new().await;
+    let id = team.dead_letters(1).await.remove(0);
+    let output = team.request(&["dlq", "hold", &id]).expect_status(8);
+    assert!(output.stderr.contains("no runner is alive"), "{}", output.stderr);
+    team.change(&["dlq", "hold", &id, "--dry-run"]).run().expect_status(0);
+    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.requests").await, 0);
+}
+
+#[tokio::test]
+async fn a_request_is_withdrawn_when_the_runner_turns_out_to_be_dead() {
+    let team = Team::new().await;
+    drop(team.start_runner().await);
+    let id = team.dead_letters(1).await.remove(0);
+    let requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
+    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    team.db.execute("UPDATE whizbang_operator.runners SET expected_until = now()").await;
+    assert!(requester.wait().expect_status(8).stderr.contains("nothing was changed"));
+    team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    assert_eq!(team.held().await, 0);
+}
+
+#[tokio::test]
+async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
+    let team = Team::new().await;
+    let once = || team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    assert_eq!(once().stderr, "");
+    let ids = team.dead_letters(2).await;
+    let late = team.change(&["dlq", "hold", &ids[0], "--yes"]).spawn();
+    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    team.db.execute("UPDATE whizbang_operator.requests SET expires_at = now()").await;
+    assert!(late.wait().expect_status(8).stderr.contains("expired"));
+    let in_time = team.change(&["dlq", "hold", &ids[1], "--yes"]).spawn();
+    team.db.until(&format!("SELECT ({OPEN}) = 2")).await;
+    once();
+    in_time.wait().expect_status(0);
+    assert_eq!(team.held().await, 1);
+}
+
+#[tokio::test]
+async fn the_operation_continues_without_its_requester() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let requester = slow_replay(&team).await;
+    requester.signal(Signal::SIGINT);
+    let output = requester.wait().expect_status(130);
+    assert!(output.stderr.contains("the runner continues"), "{}", output.stderr);
+    each_was_replayed_once(&team).await;
+}
+
+#[tokio::test]
+async fn a_requester_can_stop_a_running_operation() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.dead_letters(30).await;
+    let args = ["dlq", "hold", "--all", "--expect", "30", "--chunk", "1", "--rate", "1/s", "--yes"];
+    let requester = team.change(&args).spawn();
+    team.db.until(&format!("SELECT ({HELD}) > 0")).await;
+    let id: String = team.db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
+    team.request(&["operation", "cancel", &id]).expect_status(0);
+    assert_ne!(requester.wait().status, 0);
+    assert!(team.held().await < 30);
+}
+
+#[tokio::test]
+async fn a_second_runner_finishes_what_a_killed_one_started() {
+    let team = Team::new().await;
+    let first = team.start_runner().await;
+    let requester = slow_replay(&team).await;
+    first.running.signal(Signal::SIGKILL);
+    first.running.wait();
+    let _second = team.start_runner().await;
+    // Skip the ten seconds for which a silent runner keeps its requests.
+    let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds'
+                  WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests WHERE attempts = 1)";
+    team.db.execute(silent).await;
+    let summary = requester.wait().expect_status(0).json()["summary"].clone();
+    assert_eq!((summary["matched"].as_i64(), summary["done"].as_i64()), (Some(12), Some(12)), "{summary}");
+    each_was_replayed_once(&team).await;
+}
+
+#[tokio::test]
+async fn a_frozen_runner_that_wakes_up_duplicates_nothing() {
+    let team = Team::new().await;
+    let first = team.start_runner().await;
+    let requester = slow_replay(&team).await;
+    first.running.signal(Signal::SIGSTOP);
+    let _second = team.start_runner().await;
+    let silent = "UPDATE whizbang_operator.runners SET seen_at = now() - interval '11 seconds' WHERE runner_id IN (
+        SELECT runner_id FROM whizbang_operator.runners WHERE runner_id IN (SELECT runner_id FROM whizbang_operator.requests)
+        FOR UPDATE SKIP LOCKED)";
+    team.db.execute(silent).await;
+    // If it was frozen in the middle of a poll, that transaction has to end first.
+    for _ in 0..20 {
+        if team.db.scalar::<bool>("SELECT attempts > 1 FROM whizbang_operator.requests").await {
+            break;
+        }
+        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+    }
+    first.running.signal(Signal::SIGCONT);
+    requester.wait().expect_status(0);
+    each_was_replayed_once(&team).await;
+}
+
+#[tokio::test]
+async fn a_runner_hands_over_at_once_when_it_is_terminated() {
+    let team = Team::new().await;
+    let first = team.start_runner().await;
+    let requester = slow_replay(&team).await;
+    first.running.signal(Signal::SIGTERM);
+    first.running.wait().expect_status(0);
+    let alive = "SELECT count(*) FROM whizbang_operator.runners WHERE expected_until > now()";
+    assert_eq!(team.db.scalar::<i64>(alive).await, 0);
+    let _second = team.start_runner().await;
+    requester.wait().expect_status(0);
+    each_was_replayed_once(&team).await;
+}
+
+#[tokio::test]
+async fn two_runners_execute_each_request_once() {
+    let team = Team::new().await;
+    let _runners = (team.start_runner().await, team.start_runner().await);
+    let ids = team.dead_letters(10).await;
+    let requesters: Vec<Running> =
+        ids.iter().map(|id| team.change(&["replay", id, "--yes"]).spawn()).collect();
+    requesters.into_iter().for_each(|requester| drop(requester.wait().expect_status(0)));
+    assert_eq!(team.db.scalar::<i64>("SELECT sum(attempts) FROM whizbang_operator.requests").await, 10);
+    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 10);
+    team.audit_log_is_intact();
+}
+
+#[tokio::test]
+async fn a_runner_reconnects_and_continues() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let requester = slow_replay(&team).await;
+    let cut = format!(
+        "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{}'",
+        team.runner.name
+    );
+    team.db.execute(&cut).await;
+    requester.wait().expect_status(0);
+    each_was_replayed_once(&team).await;
+}
+
+#[tokio::test]
+async fn a_runner_works_through_a_transaction_pooler() {
+    let team = Team::new().await;
+    let runner = Whizbang::new(&team.db).args(["runner"]);
+    // The pooler logs in with the operator's role.
+    let operator = url::Url::parse(&team.db.operator_tcp_url()).unwrap();
+    team.db.execute(&format!("GRANT {} TO {}", team.runner.name, operator.username())).await;
+    let pooler = Pooler::new(&team.db);
+    let _runner = team.start(runner.env("WHIZBANG_DATABASE_URL", pooler.url())).await;
+    let id = team.dead_letters(1).await.remove(0);
+    team.request(&["dlq", "hold", &id]).expect_status(0);
+    assert_eq!(team.held().await, 1);
+}
+
+#[tokio::test]
+async fn a_runner_without_its_grants_says_which_it_needs() {
+    let team = Team::new().await;
+    let output = team.command(&team.requester, &["runner"]).run().expect_status(9);
+    assert!(output.stderr.contains("--runner"), "{}", output.stderr);
+}

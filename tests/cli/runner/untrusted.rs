@@ -1,0 +1,145 @@
+//! A requester can call our functions from psql, with anything.
+
+use serde_json::{Value, json};
+
+use super::{Role, Team, role, sql};
+use crate::support::data::DeadLetter;
+
+async fn submit(role: &Role, command: &Value) -> String {
+    let submit =
+        format!("SELECT whizbang_operator.submit_request('orders_svc', $json${command}$json$)::text");
+    sql(role, &submit).await.unwrap().unwrap()
+}
+
+/// Submits a hand-written request, and returns the runner's reply.
+async fn reply(team: &Team, command: &Value) -> Value {
+    let id = submit(&team.requester, command).await;
+    let outcome = format!("(SELECT outcome FROM whizbang_operator.requests WHERE request_id = '{id}')");
+    team.db.until(&format!("SELECT {outcome} IS NOT NULL")).await;
+    team.db.scalar(&format!("SELECT {outcome}")).await
+}
+
+#[tokio::test]
+async fn the_runner_refuses_what_the_command_line_would_not_send() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let id = team.dead_letters(1).await.remove(0);
+    let folder = tempfile::tempdir().unwrap();
+    let (list, written) = (folder.path().join("ids"), folder.path().join("written"));
+    std::fs::write(&list, &id).unwrap();
+    let (list, written) = (list.to_str().unwrap(), written.to_str().unwrap());
+    let hold = |more: &str| json!({"words": ["dlq", "hold", "--reason=r", more, "--", id]});
+    let refused = [
+        hold("--break-glass"),
+        hold("--profile=staging"),
+        hold("--schema=public"),
+        hold("--actor=ada"),
+        hold("--help"),
+        hold(&format!("--config={list}")),
+        hold(&format!("--database-url={}", team.db.url())),
+        json!({"words": ["dlq", "hold", "--reason=r", "--", format!("@{list}")]}),
+        json!({"words": ["dlq", "hold", "--reason=r", format!("@{list}")]}),
+        json!({"words": ["dlq", "hold", "--", id]}),
+        json!({"words": ["dlq", "import", "--reason=r", "--", list]}),
+        json!({"words": ["dlq", "export", format!("--to={written}")]}),
+        json!({"words": ["dlq", "purge", "--reason=r", "--all", format!("--export={written}")]}),
+        json!({"words": ["report", format!("--to={written}")]}),
+        json!({"words": ["runbook", "--", list]}),
+        json!({"words": ["policy", "set", "--never", "--reason=r", "--", "any"]}),
+        json!({"words": ["check"]}),
+        json!({"words": ["runner"]}),
+        json!({"words": "dlq hold"}),
+        json!([1, 2]),
+        json!(null),
+    ];
+    let before = team.db.checksum_wh_tables().await;
+    for command in refused {
+        let reply = reply(&team, &command).await;
+        assert!([2, 9].contains(&reply["exit_code"].as_i64().unwrap()), "{command}: {reply}");
+    }
+    assert_eq!(team.db.checksum_wh_tables().await, before);
+    assert!(!std::path::Path::new(written).exists());
+    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM whizbang_operator.operations").await, 0);
+
+    // The same request without the extra word is fine.
+    assert_eq!(reply(&team, &hold("--ticket=INC-1")).await["exit_code"], 0);
+    assert_eq!(team.held().await, 1);
+}
+
+#[tokio::test]
+async fn guards_apply_whatever_a_request_says_was_confirmed() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let message = uuid::Uuid::now_v7();
+    team.db.insert(DeadLetter::alone().source(message).column("operator_disposition", 3)).await;
+    let words = json!(["replay", "--reason=r", "--", message]);
+    let request =
+        json!({"words": words, "confirmed": {"shown": [message], "refused": []}, "overrides": ["all"]});
+    assert_ne!(reply(&team, &request).await["exit_code"], 0);
+    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+}
+
+#[tokio::test]
+async fn the_runner_decides_which_environment_this_is() {
+    let team = Team::new().await;
+    let policy = "INSERT INTO whizbang_operator.policy (action, environment, over_items) VALUES ('hold', 'production', 0)";
+    team.db.execute(policy).await;
+    let profile = format!("[profile.live]\nurl = \"{}\"\nenvironment = \"production\"", team.runner.url);
+    let runner = team.command(&team.runner, &["--profile", "live", "runner"]);
+    let _runner = team.start(runner.without_env("WHIZBANG_DATABASE_URL").config(&profile)).await;
+    let id = team.dead_letters(1).await.remove(0);
+
+    // The requester has no profile, and so no environment.
+    let output = team.request(&["dlq", "hold", &id]).expect_status(5);
+    assert!(
+        output.stderr.contains("production") && output.stderr.contains("operation approve"),
+        "{output:#?}"
+    );
+    let request = json!({"words": ["dlq", "hold", "--reason=r", "--", id], "environment": "staging"});
+    assert_eq!(reply(&team, &request).await["exit_code"], 5);
+    assert_eq!(team.held().await, 0);
+    let recorded = "SELECT array_agg(DISTINCT environment) FROM whizbang_operator.operations";
+    assert_eq!(team.db.scalar::<Vec<String>>(recorded).await, ["production"]);
+}
+
+#[tokio::test]
+async fn a_requester_controls_only_their_own_requests() {
+    let team = Team::new().await;
+    let other = role(&team.db, "", &["--requester"]).await;
+    let reader = role(&team.db, "", &["--read-only"]).await;
+    let once = || team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    once();
+    let id = team.dead_letters(1).await.remove(0);
+    let request = submit(&team.requester, &json!({"words": ["dlq", "hold", "--reason=r", "--", id]})).await;
+
+    let denied = Err("42501".to_owned());
+    let cancel = format!("SELECT whizbang_operator.cancel_request('{request}')::text");
+    assert_eq!(sql(&other, &cancel).await, Ok(Some("false".to_owned())));
+    assert_eq!(
+        sql(&reader, "SELECT whizbang_operator.submit_request('orders_svc', '{}')::text").await,
+        denied
+    );
+    for statement in [
+        "UPDATE whizbang_operator.requests SET command = '{}'",
+        "UPDATE whizbang_operator.runners SET environment = 'staging'",
+        "DELETE FROM wh_dead_letters".replace("wh_", "orders_svc.wh_").as_str(),
+    ] {
+        assert_eq!(sql(&team.requester, statement).await, denied, "{statement}");
+    }
+    assert_eq!(sql(&team.requester, &cancel).await, Ok(Some("true".to_owned())));
+    once();
+    assert_eq!(team.held().await, 0);
+}
+
+#[tokio::test]
+async fn one_role_cannot_flood_the_runner() {
+    let team = Team::new().await;
+    team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    let submit = |count: usize| {
+        format!(
+            "SELECT count(whizbang_operator.submit_request('orders_svc', '{{}}'))::text FROM generate_series(1, {count})"
+        )
+    };
+    assert_eq!(sql(&team.requester, &submit(20)).await, Ok(Some("20".to_owned())));
+    assert_eq!(sql(&team.requester, &submit(1)).await, Err("54000".to_owned()));
+}
