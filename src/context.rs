@@ -38,7 +38,7 @@ pub enum Route {
     /// This role can't write, so it asks a runner to execute this command.
     ToRunner(CommandParts),
     /// This is a runner, which executes a request.
-    OnRunner(Requested),
+    OnRunner(Box<Requested>),
 }
 
 pub struct Requested {

@@ -110,7 +110,8 @@ mod tests {
     #[test]
     fn the_same_trouble_posts_once_again_if_worse_and_once_when_it_clears() {
         use State::{Critical, Unknown, Warning};
-        let runs: [(&[(&str, State, i64)], Option<Event>); 11] = [
+        type Problems = &'static [(&'static str, State, i64)];
+        let runs: [(Problems, Option<Event>); 11] = [
             (&[], None),
             (&[("a", Warning, 10)], Some(Event::Problem)),
             (&[("a", Warning, 15)], None),

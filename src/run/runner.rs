@@ -179,7 +179,8 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
     let mut console = Console::recording(layout, submission.input.clone().into_bytes());
     let result = launch.run(&mut console, async |context| {
         let (id, confirmed) = (request.request_id, submission.confirmed.clone());
-        context.route = Route::OnRunner(Requested { id, confirmed, transcript: Transcript::default() });
+        context.route =
+            Route::OnRunner(Box::new(Requested { id, confirmed, transcript: Transcript::default() }));
         let reply = match execute(request, &submission, context).await {
             Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
             result => reply(context, result),

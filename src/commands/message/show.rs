@@ -206,7 +206,7 @@ pub struct MessageDetails {
 impl MessageDetails {
     fn summary(&self) -> String {
         let name = self.trace.message_type();
-        format!("{}: {}", name.as_deref().map_or("Message", short_type), self.trace.places().join("; "))
+        format!("{}: {}", name.map_or("Message", short_type), self.trace.places().join("; "))
     }
 
     /// One part of the stored message, redacted unless `--raw` was given.

@@ -88,12 +88,7 @@ impl Steps<'_> {
             Problem {
                 key: line.name.clone(),
                 state: State::Critical,
-                count: line
-                    .ran
-                    .as_ref()
-                    .and_then(|ran| ran.rows)
-                    .and_then(|rows| rows.try_into().ok())
-                    .unwrap_or_default(),
+                count: line.ran.as_ref().and_then(|ran| ran.rows).unwrap_or_default(),
                 text: format!(
                     "Step `{}` failed{exit}. {}",
                     line.name,
