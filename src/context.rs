@@ -45,6 +45,8 @@ pub struct Requested {
     /// The id of the request, and of its operation.
     pub id: Uuid,
     pub confirmed: Option<Confirmed>,
+    /// Whether this continues an earlier attempt that was interrupted.
+    pub is_takeover: bool,
     /// What the engine printed. The rest of a command also runs on the requester's side.
     pub transcript: Transcript,
 }
@@ -68,6 +70,10 @@ impl Context<'_> {
 
     pub fn is_requester(&self) -> bool {
         matches!(self.route, Route::ToRunner(_))
+    }
+
+    pub fn is_takeover(&self) -> bool {
+        matches!(&self.route, Route::OnRunner(requested) if requested.is_takeover)
     }
 
     /// Makes relative times use the server's clock, which also produced the timestamps in the rows.

@@ -60,12 +60,13 @@ BEGIN
     IF v_until IS NULL OR v_until < v_now THEN
         RETURN NULL;
     END IF;
-    IF octet_length(p_command::text) > 128 * 1024 * 1024
-        OR (SELECT count(*) FROM requests AS r
-            WHERE r.database_role = session_user AND r.service = p_service AND r.state IN ('waiting', 'running')) >= 20
+    IF octet_length(p_command::text) > 128 * 1024 * 1024 THEN
+        RAISE EXCEPTION 'the request is larger than 128 MiB' USING ERRCODE = 'program_limit_exceeded';
+    END IF;
+    IF (SELECT count(*) FROM requests AS r
+        WHERE r.database_role = session_user AND r.service = p_service AND r.state IN ('waiting', 'running')) >= 20
     THEN
-        RAISE EXCEPTION 'the request is too large, or role % already has 20 open requests', session_user
-            USING ERRCODE = 'program_limit_exceeded';
+        RAISE EXCEPTION 'role % already has 20 open requests', session_user USING ERRCODE = 'program_limit_exceeded';
     END IF;
     INSERT INTO requests (request_id, service, database_role, command, submitted_at, expires_at)
     VALUES (v_id, p_service, session_user, p_command, v_now, v_until + interval '20 seconds');
@@ -87,6 +88,20 @@ BEGIN
     RETURN FOUND;
 END $$;
 REVOKE ALL ON FUNCTION cancel_request(uuid) FROM PUBLIC;
+
+-- Ends the caller's requests for an operation if their runner is gone, so that no other runner continues it. Returns
+-- whether there was one.
+CREATE FUNCTION abandon_request(p_operation_id uuid) RETURNS boolean LANGUAGE plpgsql SECURITY DEFINER
+SET search_path = pg_catalog, whizbang_operator, pg_temp AS $$
+BEGIN
+    UPDATE requests AS q SET state = 'cancelled', command = NULL
+    WHERE q.database_role = session_user AND q.state = 'running'
+      AND (q.request_id = p_operation_id OR q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,-1}' = p_operation_id::text)
+      AND NOT EXISTS (SELECT FROM runners AS r
+                      WHERE r.runner_id = q.runner_id AND r.seen_at > now() - interval '10 seconds' AND r.expected_until > now());
+    RETURN FOUND;
+END $$;
+REVOKE ALL ON FUNCTION abandon_request(uuid) FROM PUBLIC;
 
 -- Records a requested operation under the requester's role, and names the runner's role in its selection. That also
 -- keeps requesters from approving their own operations, because decide_operation compares that role.

@@ -58,6 +58,6 @@ pub(super) fn agree(
 
 /// The error for an unattended run without `--yes`.
 pub(super) fn missing(action: Action) -> Error {
-    Error::new(ExitStatus::Declined, format!("{} needs approval", action.name()))
+    Error::new(ExitStatus::Declined, format!("{} needs confirmation", action.name()))
         .hint("preview the change with `--dry-run`, then confirm it with `--yes`")
 }

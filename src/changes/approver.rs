@@ -9,7 +9,7 @@ use crate::error::{Error, ExitStatus};
 use crate::store::record::bulk::Operation;
 
 pub(super) const NEEDED: &str = "approval from another database role";
-const EMERGENCY: &str =
+pub(super) const EMERGENCY: &str =
     "in an emergency, `--break-glass` skips the approval; this is recorded permanently in the audit log";
 
 /// The error for an operation that waits for approval, with the next steps.

@@ -11,7 +11,7 @@ use super::{approver, bulk, check_expected, new_request, reason, warn_of_unused}
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::conclusion::{Conclusion, Previewed};
-use crate::error::{Error, Result};
+use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeFlags};
 use crate::store::record::bulk::Operation;
 use crate::store::{AuditedTx, Mode, Request, Settled};
@@ -146,6 +146,12 @@ impl OneStep {
             if !context.is_requester() {
                 let request = self.approve(context).await?;
                 return apply(context, &request).await;
+            }
+            if self.tally().pending == 0 && !self.is_confirmed(context) {
+                // There would be no prompt, and the runner might not refuse what is refused here.
+                let refused = Settled { operation_id: Uuid::nil(), outcomes: self.listed().to_vec() };
+                ItemReport::new(self.action(), Stage::Preview, &refused).print(context)?;
+                return self.precondition.map(|()| ExitStatus::Conflict.into());
             }
             // The runner decides whether the change needs approval.
             let request = Self { needs_approver: None, ..self }.approve(context).await?;

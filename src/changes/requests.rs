@@ -18,6 +18,8 @@ use crate::store::record::requests;
 use crate::store::{ReadTx, Request, Unfinished};
 
 const POLL: Duration = Duration::from_millis(200);
+/// How long to wait in silence.
+const PATIENCE: Duration = Duration::from_secs(5);
 /// How long to wait for a runner to take over a change that has started, as during a rolling restart.
 const TAKEOVER: Duration = Duration::from_secs(30);
 
@@ -54,10 +56,7 @@ pub fn no_runner() -> Error {
         ExitStatus::Unavailable,
         "no runner is alive, and this role can only request changes; nothing was changed",
     )
-    .hint(format!(
-        "ask whoever operates {} to start it, or use a role with direct access",
-        command!("runner")
-    ))
+    .hint("ask whoever operates the runner to start it, or use a role with direct access")
 }
 
 pub(super) async fn submit(
@@ -104,7 +103,9 @@ fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) 
     let note = (parts.path == "dlq note").then(|| parts.positionals.pop()).flatten();
     let has_list = parts.positionals.iter().any(|word| word == "-" || word.starts_with('@'));
     if has_list {
-        parts.positionals = vec!["-".to_owned()];
+        // A command that takes a single id has already read it.
+        parts.positionals =
+            if additions.ids.is_empty() { request.named.clone() } else { vec!["-".to_owned()] };
     }
     parts.positionals.extend(note);
     // A malformed id must stay one word, and must not look like the heading of a table.
@@ -134,7 +135,7 @@ fn presentation(context: &Context<'_>) -> Presentation {
 async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str) -> Result<Reply> {
     let progress = context.console.progress(&format!("{action} on the runner"), None);
     let check = format!("check on it with {}", command!("operation show {operation}"));
-    let (mut runner_seen, mut total) = (Instant::now(), None);
+    let (mut runner_seen, mut submitted, mut total) = (Instant::now(), Some(Instant::now()), None);
     loop {
         tokio::time::sleep(POLL).await;
         let read = async |tx: &mut ReadTx<'_>| {
@@ -145,6 +146,10 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
             .read(read)
             .await
             .map_err(|error| error.hint(format!("the runner continues; {check}")))?;
+        let status = status.ok_or_else(|| Error::conflict("the request was deleted").hint(check.clone()))?;
+        if status.state == "waiting" && submitted.take_if(|at| at.elapsed() > PATIENCE).is_some() {
+            context.console.note(&format!("waiting for a runner to start request {id}"));
+        }
         if let Some(tally) = tally {
             if total.replace(tally.matched()).is_none() {
                 progress.begin(tally.matched());
@@ -154,15 +159,22 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
         let unavailable = |what: &str| Error::new(ExitStatus::Unavailable, what);
         match (status.outcome, status.state.as_str()) {
             (Some(reply), _) => return Ok(reply.0),
-            (None, "cancelled") => {
+            (None, "cancelled") if tally.is_none() => {
                 return Err(Error::conflict("the request was cancelled; nothing was changed"));
             }
-            (None, "expired") if tally.is_none() => {
+            (None, "cancelled") => return Err(Error::conflict("the request was cancelled").hint(check)),
+            (None, "expired") if tally.is_some() => {
+                return Err(unavailable("no runner could finish the request").hint(check));
+            }
+            // A runner may be claiming an overdue request right now, so only a cancellation is proof.
+            (None, state)
+                if state == "expired" || status.is_overdue && context.store.cancel_request(id).await? =>
+            {
                 return Err(unavailable(
                     "the request expired before a runner could execute it; nothing was changed",
-                ));
+                )
+                .hint("see the runner's log"));
             }
-            (None, "expired") => return Err(unavailable("no runner could finish the request").hint(check)),
             _ if runners.alive > 0 => runner_seen = Instant::now(),
             _ if context.store.cancel_request(id).await? => return Err(no_runner()),
             _ if runner_seen.elapsed() > TAKEOVER => {
@@ -188,7 +200,8 @@ fn print(context: &mut Context<'_>, reply: Reply) -> Result<Conclusion> {
         ExitStatus::ALL.into_iter().map(|(status, _)| status).find(|status| *status as u8 == reply.exit_code);
     let status = known.unwrap_or(ExitStatus::Failed);
     if let Some(message) = &reply.error {
-        return Err(reply.hints.iter().map(local).fold(Error::new(status, message), Error::hint));
+        let hints = reply.hints.iter().filter(|hint| *hint != approver::EMERGENCY);
+        return Err(hints.map(local).fold(Error::new(status, message), Error::hint));
     }
     printed.map_err(|error| error.hint("the runner has finished; only its output was lost"))?;
     Ok(Conclusion { made: reply.made, ..status.into() })
@@ -207,7 +220,11 @@ pub async fn report_earlier_attempt(
         operation.action().into_iter().for_each(|action| follow_up(context.console, action, id, tally));
         match operation.state.as_str() {
             "planned" | "awaiting-approval" if is_plan_only => Ok(ExitStatus::Ok.into()),
-            "awaiting-approval" => Err(approver::missing(id, &operation.action)),
+            "awaiting-approval" if operation.awaits => Err(approver::missing(id, &operation.action)),
+            "awaiting-approval" => {
+                Err(Error::new(ExitStatus::Declined, "the plan is approved, but not applied yet")
+                    .hint(format!("run {}", command!("operation apply {id}"))))
+            }
             "running" if operation.plan_digest.is_none() => Err(Error::conflict(
                 "the runner stopped during the repair",
             )

@@ -18,16 +18,16 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Args, Clone, Debug)]
 pub struct Connect {
-    /// Folder of the service or solution, or a JSON settings file
+    /// Folder or file of the project or solution, or a JSON settings file
     #[arg(value_name = "PATH", default_value = ".")]
     path: PathBuf,
-    /// Name of the new profile [default: the connection string's name]
+    /// Name of the new profile [default: that of the connection string or project]
     #[arg(long, value_name = "NAME")]
     name: Option<String>,
     /// Name of the connection string, if there are several
     #[arg(long, value_name = "NAME")]
     connection: Option<String>,
-    /// Environment of the profile, such as production [default: guessed]
+    /// Environment whose settings to use, such as production [default: guessed]
     #[arg(long, value_name = "NAME")]
     environment: Option<String>,
     /// Log in as this role instead of the service's
@@ -66,18 +66,19 @@ impl Connect {
         console.layout().shown(&KIND)?;
         let connection = self.choose_connection(console, env)?;
         let mut profile = NewProfile {
-            name: self
-                .name
-                .clone()
-                .unwrap_or_else(|| connection.name.replace(['.', ':', ' '], "-").to_lowercase()),
+            name: self.name.clone().unwrap_or_else(|| connection.profile_name()),
             connection,
             user: self.user.clone(),
             password_command: self.password_command.clone(),
             schema: None,
             environment: None,
         };
-        if self.name.is_none() && !self.yes {
-            profile.name = ui::ask("Profile name", Some(&profile.name))?;
+        while self.name.is_none() && !self.yes {
+            profile.name = ui::ask("Profile name", Some(&profile.connection.profile_name()))?;
+            match profile.added_to_configuration(env) {
+                Err(error) if error.status() == ExitStatus::Usage => console.warn(&error.to_string()),
+                _ => break,
+            }
         }
         // Fail before connecting if the profile can't be saved.
         profile.added_to_configuration(env)?;
@@ -103,7 +104,7 @@ impl Connect {
     }
 
     fn choose_connection(&self, console: &mut Console, env: &Env) -> Result<Candidate> {
-        let found = discover(&self.path, env)?;
+        let found = discover(&self.path, self.environment.as_deref(), env)?;
         let mut candidates = found.candidates;
         candidates
             .retain(|one| self.connection.as_ref().is_none_or(|name| name.eq_ignore_ascii_case(&one.name)));
@@ -126,7 +127,9 @@ impl Connect {
             1 => 0,
             _ if self.yes => {
                 return Err(Error::usage(format!("found several connection strings: {}", labels.join(", ")))
-                    .hint("choose one with `--connection NAME`, or pass the path of its file"));
+                    .hint(
+                        "pass the path of its project or file, or choose a name with `--connection NAME`",
+                    ));
             }
             _ => ui::choose("Connection string", &labels)?,
         };

@@ -11,7 +11,16 @@ pub struct Runner {
     /// Execute the waiting requests and exit, for cron
     #[arg(long)]
     pub once: bool,
-    /// How often cron starts it; requesters wait this long for the next run
-    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_duration, requires = "once")]
+    /// How often cron starts it, at most 1h; requesters wait this long for the next run
+    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_interval, requires = "once")]
     pub interval: Duration,
+}
+
+/// A request stays valid until the next run, so a long interval would let a forgotten one run by surprise.
+fn parse_interval(text: &str) -> Result<Duration, String> {
+    let interval = parse_duration(text).map_err(|problem| problem.to_string())?;
+    (1..=3600)
+        .contains(&interval.as_secs())
+        .then_some(interval)
+        .ok_or("it must be between 1s and 1h".to_owned())
 }

@@ -21,8 +21,9 @@ pub struct Alert {
 
 #[derive(Clone, Debug)]
 pub struct Problem {
-    /// The same in every run that finds this problem.
-    pub key: String,
+    /// The same in every run that finds this problem. `None` if it is reported only once, so that its absence from the
+    /// next run doesn't mean that it has cleared.
+    pub key: Option<String>,
     pub state: State,
     /// How many things are affected, or 0 if that isn't counted.
     pub count: i64,
@@ -34,7 +35,7 @@ pub struct Problem {
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Eq, Serialize)]
 #[serde(default)]
 pub struct Posted {
-    /// The highest state and count that were posted for each open problem.
+    /// The state and count of each open problem, against which the next run is compared.
     pub problems: BTreeMap<String, (String, i64)>,
     /// The webhook asked us to wait until then, in seconds since 1970.
     pub not_before: Option<i64>,
@@ -64,7 +65,7 @@ impl Alert {
     /// growing would post on every run.
     pub fn news(&self, before: &Posted) -> (Option<Event>, Posted) {
         let posted = |problem: &Problem| {
-            let (state, count) = before.problems.get(&problem.key)?;
+            let (state, count) = before.problems.get(problem.key.as_ref()?)?;
             Some((State::from_word(state)?, *count))
         };
         let is_worse = |problem: &Problem| {
@@ -78,17 +79,17 @@ impl Alert {
             (false, true) => Some(Event::Resolved),
             (false, false) => self.problems.iter().any(is_worse).then_some(Event::Worse),
         };
-        // Keep the highest values, so that a problem that goes up and down doesn't post each time.
-        let problems = self.problems.iter().map(|problem| {
-            let (state, count) = posted(problem).unwrap_or_default();
-            let (state, count) = if event.is_some() {
-                (state.max(problem.state), count.max(problem.count))
-            } else {
-                (state, count)
+        let remembered = |problem: &Problem| {
+            let (state, count) = match posted(problem) {
+                // An unknown result is no improvement.
+                Some((state, count)) if problem.state == State::Unknown => (state.max(problem.state), count),
+                // Small changes don't move the baseline, so that slow growth is noticed eventually.
+                Some((_, count)) if event.is_none() && problem.count > count / 2 => (problem.state, count),
+                _ => (problem.state, problem.count),
             };
-            (problem.key.clone(), (state.word().to_owned(), count))
-        });
-        (event, Posted { problems: problems.collect(), not_before: None })
+            Some((problem.key.clone()?, (state.word().to_owned(), count)))
+        };
+        (event, Posted { problems: self.problems.iter().filter_map(remembered).collect(), not_before: None })
     }
 
     pub fn redact(&mut self, redactor: &Redactor) {
@@ -111,14 +112,18 @@ mod tests {
     fn the_same_trouble_posts_once_again_if_worse_and_once_when_it_clears() {
         use State::{Critical, Unknown, Warning};
         type Problems = &'static [(&'static str, State, i64)];
-        let runs: [(Problems, Option<Event>); 11] = [
+        let runs: [(Problems, Option<Event>); 15] = [
             (&[], None),
             (&[("a", Warning, 10)], Some(Event::Problem)),
             (&[("a", Warning, 15)], None),
             (&[("a", Warning, 20)], Some(Event::Worse)),
             (&[("a", Critical, 5)], Some(Event::Worse)),
             (&[("a", Unknown, 0)], None),
-            (&[("a", Critical, 20)], None),
+            (&[("a", Critical, 9)], None),
+            (&[("a", Warning, 8)], None),
+            (&[("a", Critical, 9)], Some(Event::Worse)),
+            (&[("a", Critical, 4)], None),
+            (&[("a", Critical, 9)], Some(Event::Worse)),
             (&[("a", Critical, 20), ("b", Warning, 0)], Some(Event::Worse)),
             (&[("b", Warning, 0)], None),
             (&[], Some(Event::Resolved)),
@@ -127,7 +132,7 @@ mod tests {
         let mut posted = Posted::default();
         for (number, (found, expected)) in runs.into_iter().enumerate() {
             let problem = |&(key, state, count): &(&str, State, i64)| Problem {
-                key: key.to_owned(),
+                key: Some(key.to_owned()),
                 state,
                 count,
                 text: String::new(),

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
 use super::printed::Connection;
+use super::tables::WorkTable;
 
 /// A command line in parts, without the flags that all commands share.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -48,7 +49,8 @@ pub struct Submission {
 /// What the requester saw before saying yes. It can only narrow the change.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub struct Confirmed {
-    pub shown: Vec<Uuid>,
+    /// Each id with its work table, if a filter selected it there. An id can be in two tables.
+    pub shown: Vec<(Option<WorkTable>, Uuid)>,
     /// Those of `shown` that would not have been changed.
     pub refused: Vec<Uuid>,
 }

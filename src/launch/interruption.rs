@@ -60,7 +60,10 @@ pub(super) async fn interruptible<T>(
     let error = match (progress.unfinished(), progress.phase(), operation) {
         (Some(Unfinished::Items(operation)), ..) => resumable(error, operation),
         (Some(Unfinished::Request(id)), ..) => error
-            .hint(format!("the runner continues; check on it with {}", command!("operation show {id}")))
+            .hint(format!(
+                "the request stays with the runner; check on it with {}",
+                command!("operation show {id}")
+            ))
             .hint(format!("or stop it with {}", command!("operation cancel {id}"))),
         (Some(Unfinished::Repair), ..) => error
             .hint("run the same command again; it checks the repair's progress and won't repeat any work"),

@@ -43,7 +43,7 @@ fn title(alert: &Alert, event: Event) -> String {
         Event::Worse => {
             format!("{}, getting worse: {problems} in {subject} (whizbang {source})", alert.state().name())
         }
-        Event::Resolved => format!("Resolved: {subject} needs no attention (whizbang {source})"),
+        Event::Resolved => format!("Resolved: whizbang {source} no longer reports problems in {subject}"),
         Event::Report => format!("Report on {subject}: {problems} open"),
     })
 }
@@ -150,7 +150,7 @@ mod tests {
         for letter in ["&", "😀", "a"] {
             let text = letter.repeat(5000);
             let problem = Problem {
-                key: String::new(),
+                key: None,
                 state: State::Warning,
                 count: 0,
                 text: text.clone(),

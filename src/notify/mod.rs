@@ -76,7 +76,15 @@ pub fn send(request: &Request, result: &Result<Conclusion>, launch: &Launch, con
         }
     };
     let remembered = match event.map(|event| notifier.post(name, alert, event, &before)) {
-        None => after,
+        None => {
+            // Don't wait for an outage to reveal a typo.
+            if let Err(error) = Webhook::named(name, &launch.env) {
+                notifier
+                    .console
+                    .warn(&format!("problems could not be posted to {name}: {}", error.with_causes()));
+            }
+            after
+        }
         Some(Ok(())) => {
             notifier.console.note(&format!("posted to {name}"));
             after
@@ -97,7 +105,7 @@ fn failed(request: &Request, error: &Error, launch: &Launch) -> Alert {
     let flags = &launch.globals.connection;
     let subject = flags.fleet.as_deref().or(flags.profile.as_deref()).or(launch.env.var("WHIZBANG_PROFILE"));
     let problem = Problem {
-        key: "error".to_owned(),
+        key: Some("error".to_owned()),
         state: State::Unknown,
         count: 0,
         text: error.with_causes(),
@@ -143,7 +151,8 @@ impl Notifier<'_> {
     fn post(&self, name: &str, mut alert: Alert, event: Event, before: &Posted) -> Result<(), Failure> {
         let env = &self.launch.env;
         let webhook = Webhook::named(name, env)?;
-        let about_dead_letters = alert.problems.iter().any(|problem| problem.key.ends_with("dead-letters"));
+        let about_dead_letters =
+            alert.problems.iter().flat_map(|problem| &problem.key).any(|key| key.ends_with("dead-letters"));
         if about_dead_letters && alert.source == "check" && self.launch.globals.connection.fleet.is_none() {
             alert.tenants = self.on_database(tenants).unwrap_or_default();
         }

@@ -55,7 +55,7 @@ pub(super) fn requested(mut parts: CommandParts) -> Result<CommandParts> {
     let direct = if is_allowed {
         DIRECT_FLAGS.into_iter().find(|flag| parts.has(flag))
     } else {
-        Some(parts.path.as_str())
+        Some(if parts.path == "reconcile" { "reconcile --apply" } else { parts.path.as_str() })
     };
     if let Some(what) = direct {
         return Err(Error::new(ExitStatus::Forbidden, format!("`{what}` can't be requested from a runner"))

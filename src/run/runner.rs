@@ -83,11 +83,11 @@ async fn serve(
         lifetime: if flags.once { flags.interval.saturating_add(LIFETIME) } else { LIFETIME },
     };
     context.store.poll_requests(&runner, Vec::new(), 0).await.map_err(|error| match error.status() {
-        ExitStatus::Forbidden | ExitStatus::Schema => error.hint(format!(
-            "run {}, then apply {}",
-            command!("migrate run"),
+        ExitStatus::Forbidden => Error::new(error.status(), error.with_causes()).hint(format!(
+            "use a role with the grants from {}",
             command!("migrate grants --role NAME --runner")
         )),
+        ExitStatus::Schema => error.hint(format!("run {} first", command!("migrate run"))),
         _ => error,
     })?;
     if !flags.once {
@@ -102,7 +102,11 @@ async fn serve(
         log_finished(threads, context.console);
         match context
             .store
-            .poll_requests(&runner, threads.keys().copied().collect(), MOST_AT_ONCE - threads.len())
+            .poll_requests(
+                &runner,
+                threads.keys().copied().collect(),
+                MOST_AT_ONCE.saturating_sub(threads.len()),
+            )
             .await
         {
             Ok(claimed) => {
@@ -178,9 +182,14 @@ fn handle(request: &Claimed, runner: Uuid, mut launch: Launch, layout: Layout) -
     shown.connection.clone().adopt();
     let mut console = Console::recording(layout, submission.input.clone().into_bytes());
     let result = launch.run(&mut console, async |context| {
-        let (id, confirmed) = (request.request_id, submission.confirmed.clone());
-        context.route =
-            Route::OnRunner(Box::new(Requested { id, confirmed, transcript: Transcript::default() }));
+        let (id, confirmed, is_takeover) =
+            (request.request_id, submission.confirmed.clone(), request.attempts > 1);
+        context.route = Route::OnRunner(Box::new(Requested {
+            id,
+            confirmed,
+            is_takeover,
+            transcript: Transcript::default(),
+        }));
         let reply = match execute(request, &submission, context).await {
             Err(error) if error.status() == ExitStatus::Unavailable => return Err(error),
             result => reply(context, result),
@@ -210,12 +219,16 @@ async fn execute(
     context.settings.actor = Some(Sourced::new(actor, Origin::Derived("the request")));
     context.argv = redact_argv(&argv(&command), &context.settings.redactor());
     if catalog::effect(&command.path) == Effect::Continues {
-        require_own_operation(request, &command, context).await?;
+        let (id, operation) = own_operation(request, &command, context).await?;
+        if context.is_takeover() && !operation.is_open() && command.path != "operation cancel" {
+            return report_earlier_attempt(context, id, &operation, false).await;
+        }
     }
     let is_plan_only = command.has("--plan-only");
     // If an earlier attempt has started the operation, its members are fixed. Continue with those.
     if let Some(operation) = started {
-        if !operation.is_open() || operation.awaits || operation.plan_digest.is_none() || is_plan_only {
+        let needs_apply = is_plan_only || operation.awaits || operation.decision.is_some();
+        if !operation.is_open() || operation.plan_digest.is_none() || needs_apply {
             return report_earlier_attempt(context, id, &operation, is_plan_only).await;
         }
         command
@@ -258,17 +271,17 @@ fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
 }
 
 /// Requesters may continue only what they requested. Anyone else's plan has options that no runner has checked.
-async fn require_own_operation(
+async fn own_operation(
     request: &Claimed,
     command: &CommandParts,
     context: &mut Context<'_>,
-) -> Result<()> {
+) -> Result<(Uuid, Operation)> {
     let id = command.positionals.first().and_then(|id| parse_uuid(id).ok()).unwrap_or_default();
     match operation(context, id).await? {
         Some(found)
             if found.database_role == request.database_role && found.selection.get("runner").is_some() =>
         {
-            Ok(())
+            Ok((id, found))
         }
         _ => Err(Error::new(
             ExitStatus::Forbidden,

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use super::connection_string::ConnectionString;
 use super::env::Env;
+use super::environment_name;
 use super::origin::Origin;
 use super::url_source::{UrlSource, json_settings};
 use crate::error::{Error, Result};
@@ -13,6 +14,7 @@ use crate::input::limits::{SETTINGS_BYTES, read_file};
 /// Deep enough for `src/services/Orders` in a solution.
 const DEPTH: usize = 3;
 const BUILD_FOLDERS: [&str; 3] = ["bin", "obj", "node_modules"];
+const PROJECT_FILES: [&str; 4] = ["csproj", "fsproj", "sln", "slnx"];
 const DEVELOPMENT: &str = "Development";
 /// The prefixes of variables that hold connection strings: .NET's own, then those of App Service.
 const PREFIXES: [&str; 4] =
@@ -47,11 +49,19 @@ pub struct Candidate {
 }
 
 impl Candidate {
+    /// A name for its profile. The templates' `DefaultConnection` says nothing, so that takes the project's name.
+    pub fn profile_name(&self) -> String {
+        let is_generic = self.name.to_lowercase().starts_with("default");
+        let project = self.project.as_deref().and_then(Path::file_name).and_then(OsStr::to_str);
+        let name = project.filter(|_| is_generic).unwrap_or(&self.name).to_lowercase();
+        name.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '_', "-")
+    }
+
     /// Whether nothing suggests that this is a development or staging database.
     pub fn looks_like_production(&self) -> bool {
         let is_local =
             ["localhost/", "127.0.0.1/", "::1/", "/"].iter().any(|host| self.server.starts_with(host));
-        self.environment.as_ref().map_or(!is_local, |name| super::environment_name(name) == "production")
+        self.environment.as_ref().map_or(!is_local, |name| environment_name(name) == "production")
     }
 }
 
@@ -64,11 +74,16 @@ pub struct Discovery {
 }
 
 /// Searches a folder, the projects below it and the environment, or reads a single JSON file.
-pub fn discover(path: &Path, env: &Env) -> Result<Discovery> {
-    let path = env
+///
+/// `environment` decides which strings are effective, and defaults to the one that .NET would use.
+pub fn discover(path: &Path, environment: Option<&str>, env: &Env) -> Result<Discovery> {
+    let mut path = env
         .absolute(path)
         .canonicalize()
         .map_err(|cause| Error::usage(format!("cannot read {}", path.display())).because(cause))?;
+    if path.extension().is_some_and(|extension| PROJECT_FILES.iter().any(|known| extension == *known)) {
+        path.pop();
+    }
     let mut search = Search { env, root: &path, found: Discovery::default() };
     if path.is_dir() {
         search.folder(&path, DEPTH);
@@ -77,9 +92,13 @@ pub fn discover(path: &Path, env: &Env) -> Result<Discovery> {
         search.file(&path, None, Layer::Base, environment_of(&path));
     }
     let mut found = search.found;
-    let current = env.var("DOTNET_ENVIRONMENT").or(env.var("ASPNETCORE_ENVIRONMENT")).unwrap_or("Production");
-    let applies =
-        |one: &Candidate| one.environment.as_ref().is_none_or(|name| name.eq_ignore_ascii_case(current));
+    let current = environment
+        .or(env.var("DOTNET_ENVIRONMENT"))
+        .or(env.var("ASPNETCORE_ENVIRONMENT"))
+        .unwrap_or("Production");
+    let applies = |one: &Candidate| {
+        one.environment.as_ref().is_none_or(|name| environment_name(name) == environment_name(current))
+    };
     let all = found.candidates.clone();
     for one in &mut found.candidates {
         let overrides = |other: &Candidate| {

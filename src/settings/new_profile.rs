@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use serde_json::json;
 
+use super::demo::is_demo;
 use super::dotnet::Candidate;
 use super::env::Env;
 use super::file::{self, ProfileFile};
@@ -58,6 +59,9 @@ impl NewProfile {
         let name = &self.name;
         if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c)) {
             return Err(Error::usage("a profile name may contain only letters, digits, `-` and `_`"));
+        }
+        if is_demo(name) {
+            return Err(Error::usage(format!("the name {name} is reserved for the demo")));
         }
         let path = file::config_path(env).ok_or_else(|| {
             Error::config("there is no home directory for the configuration file").hint("set WHIZBANG_CONFIG")

@@ -4,7 +4,7 @@ use dialoguer::console::{Key, Term};
 use dialoguer::{Confirm, Input, Select};
 use nix::sys::termios::{FlushArg, tcflush};
 
-use crate::domain::tools::text::escape_terminal;
+use crate::domain::tools::text::{escape_terminal, truncate_width};
 use crate::error::{Error, ExitStatus, Result};
 use crate::view::wrap;
 
@@ -27,7 +27,9 @@ pub fn confirm_or(question: &str, default: bool) -> Result<bool> {
 
 /// Lets the user pick an item with the arrow keys, and returns its index.
 pub fn choose(question: &str, items: &[String]) -> Result<usize> {
-    let items = items.iter().map(|item| escape_terminal(item));
+    // dialoguer can't erase an item that wraps.
+    let room = usize::from(Term::stderr().size().1).saturating_sub(question.len() + 3);
+    let items = items.iter().map(|item| truncate_width(&escape_terminal(item), room).into_owned());
     let chosen = Select::new().with_prompt(question).items(items).default(0).interact_opt();
     // The menu hides the cursor, and doesn't restore it after Ctrl-C.
     let _ = Term::stderr().show_cursor();

@@ -10,7 +10,7 @@ use super::column::{Column, Need};
 use super::fit::{GAP, WidthRequest, fit, least, short_error, short_type, total, wrap};
 use super::json;
 use super::kind::{Outline, Shape};
-use super::layout::Layout;
+use super::layout::{Format, Layout};
 use super::recorded::Recorded;
 use super::tone::Tone;
 use crate::domain::printed::program;
@@ -421,6 +421,7 @@ pub(super) fn one_line(column: &Column, cell: &Cell, layout: &Layout) -> String 
 fn point(time: Instant, layout: &Layout) -> String {
     match (layout.absolute, layout.local) {
         (true, true) => time.rfc3339_local(),
+        (true, false) if layout.format == Format::Markdown => time.rfc3339_seconds(),
         (true, false) => time.rfc3339(),
         (false, _) => time.relative_to(layout.now),
     }

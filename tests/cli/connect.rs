@@ -74,6 +74,24 @@ async fn a_profile_refers_to_the_string_that_the_service_would_use() {
 }
 
 #[tokio::test]
+async fn the_environment_flag_chooses_the_string_as_dotnet_would() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let program = Whizbang::without_database();
+    let project = program.home().join("Billing.Api");
+    let settings = |string: &str| json!({"ConnectionStrings": {"DefaultConnection": string}}).to_string();
+    write(&project.join("appsettings.json"), &settings("Host=db.invalid;Database=billing"));
+    write(&project.join("appsettings.Development.json"), &settings(&with_password(&db)));
+    write(&project.join("Billing.Api.csproj"), "<Project/>");
+    let connect =
+        ["connect", "Billing.Api/Billing.Api.csproj", "--environment", "Development", "--yes", "-o", "json"];
+    let saved = program.args(connect).run().expect_status(0).json()["data"][0].clone();
+    assert_eq!(
+        (&saved["profile"], &saved["source"]),
+        (&json!("billing-api"), &json!("appsettings.Development.json"))
+    );
+}
+
+#[tokio::test]
 async fn on_a_terminal_the_user_chooses() {
     let db = TestDatabase::new(Era::EPlus).await;
     let program = Whizbang::without_database();

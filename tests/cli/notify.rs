@@ -117,9 +117,41 @@ async fn a_failed_post_keeps_the_result_and_is_tried_again() {
     db.execute("UPDATE whizbang_operator.notifications SET posted = posted || '{\"not_before\": 0}'").await;
     assert_eq!(webhook.check(Whizbang::new(&db)), (1, vec![json!("problem")]));
     assert_eq!(webhook.check(Whizbang::new(&db)), (1, vec![]));
-    let unknown =
-        Whizbang::new(&db).args(["check", "dead-letters", "--notify", "typo"]).run().expect_status(1);
-    assert!(unknown.stderr.contains("has no [notify.typo]"), "{}", unknown.stderr);
+    for (check, status) in [("dead-letters", 1), ("backlog", 0)] {
+        let unknown =
+            Whizbang::new(&db).args(["check", check, "--notify", "typo"]).run().expect_status(status);
+        assert!(unknown.stderr.contains("has no [notify.typo]"), "{}", unknown.stderr);
+    }
+}
+
+#[tokio::test]
+async fn the_post_after_an_acknowledgement_says_who_silenced_the_check() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    add_dead_letters(&db, 1).await;
+    let webhook = Webhook::start();
+    assert_eq!(webhook.check(Whizbang::new(&db)).1, [json!("problem")]);
+    let acknowledge =
+        ["check", "--ack", "dead-letters", "--until", "+1h", "--reason", "known", "--actor", "ada"];
+    Whizbang::new(&db).args(acknowledge).run().expect_status(0);
+    let (_, posts) = webhook.run(Whizbang::new(&db), "json", &["check", "dead-letters"]);
+    assert!(posts[0]["notes"][0].as_str().unwrap().contains("acknowledged by ada"), "{posts:?}");
+}
+
+#[tokio::test]
+async fn a_step_that_reports_only_new_dead_letters_never_posts_an_all_clear() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let folder = tempfile::tempdir().unwrap();
+    let (file, seen) = (folder.path().join("page.toml"), folder.path().join("seen"));
+    let step =
+        format!("[[step]]\nname = 'page'\nrun = ['dlq', 'list', '--fail-if-new', '{}']", seen.display());
+    std::fs::write(&file, step).unwrap();
+    let webhook = Webhook::start();
+    let run = || webhook.run(Whizbang::new(&db), "json", &["runbook", file.to_str().unwrap()]).1;
+    for _ in 0..2 {
+        add_dead_letters(&db, 1).await;
+        assert_eq!(run()[0]["problems"][0]["command"], "whizbang dlq list --fail-if-found");
+    }
+    assert_eq!(run(), Vec::<Value>::new());
 }
 
 #[tokio::test]

@@ -124,7 +124,7 @@ async fn do_chunks(
     let (request, mut warnings) = (chunks.request, Warnings::default());
     let operation = request.operation_id;
     let (mut from, mut tries, mut moved) = (i32::MIN, 0, false);
-    let mut pacer = Pacer::new(pace, request);
+    let mut pacer = Pacer::new(pace, request, context.is_takeover());
     let all = tally.pending;
     let progress = context.console.progress(request.action.name(), Some(all));
     let (mut stopped, mut on_locked) = (None, OnLocked::Defer);

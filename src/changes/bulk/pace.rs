@@ -226,13 +226,15 @@ pub struct Pacer {
     baseline: Option<(usize, usize)>,
     /// How many items were skipped or failed before this run. The operator who resumes knows about them.
     not_done_before: Option<u64>,
+    /// Whether a runner continues this without anybody having seen what went wrong before.
+    is_takeover: bool,
     paused: bool,
     /// The latest count of messages that failed again.
     pub refailed: Option<usize>,
 }
 
 impl Pacer {
-    pub fn new(pace: Pace, request: &Request) -> Self {
+    pub fn new(pace: Pace, request: &Request, is_takeover: bool) -> Self {
         let now = Clock::now();
         let passed = pace.canary.is_none();
         let operation = request.operation_id;
@@ -247,7 +249,8 @@ impl Pacer {
             below: 0,
             repeats_canary: false,
             baseline: None,
-            not_done_before: None,
+            not_done_before: is_takeover.then_some(0),
+            is_takeover,
             paused: false,
             refailed: None,
         }
@@ -334,7 +337,9 @@ impl Pacer {
             let waiting = became.iter().filter(|became| became.fate.waits()).count();
             self.refailed = Some(refailed);
             if let Some(stop) = self.too_many(refailed, became.len(), 1) {
-                let Some(first) = became.first().filter(|_| self.done == 0) else { return Ok(Err(stop)) };
+                let Some(first) = became.first().filter(|_| self.done == 0 && !self.is_takeover) else {
+                    return Ok(Err(stop));
+                };
                 self.below = first.ordinal;
                 context.console.note(&format!(
                     "canary: {refailed} of {} messages failed again last time; starting with different ones",
@@ -391,7 +396,8 @@ impl Pacer {
         let refailed = became.iter().filter(|became| became.fate.refailed()).count();
         let settled = became.iter().filter(|became| !became.fate.waits()).count();
         self.refailed = Some(refailed);
-        let (refailed_before, settled_before) = *self.baseline.get_or_insert((refailed, settled));
+        let (refailed_before, settled_before) =
+            *self.baseline.get_or_insert(if self.is_takeover { (0, 0) } else { (refailed, settled) });
         let refailed = refailed.saturating_sub(refailed_before);
         Ok(self.too_many(refailed, settled.saturating_sub(settled_before), MIN_SAMPLE))
     }

@@ -18,7 +18,7 @@ use crate::store::record::bulk::take_all;
 use crate::store::{AuditedTx, Begun, Mode, Next, ReadTx};
 
 /// An id with its work table, if known, because an id can be in two tables.
-type Member = (Option<WorkTable>, Uuid);
+pub(super) type Member = (Option<WorkTable>, Uuid);
 
 /// What the operator agreed to.
 #[derive(Default)]
@@ -120,7 +120,7 @@ impl Change<'_> {
             consent.left_out = refused.cloned().collect();
         }
         if let Some(confirmed) = &self.confirmed {
-            let shown: BTreeSet<&Uuid> = confirmed.shown.iter().collect();
+            let shown: BTreeSet<&Uuid> = confirmed.shown.iter().map(|(_, id)| id).collect();
             let unseen = self.named.into_iter().flatten().filter(|id| !shown.contains(id));
             let left_out =
                 |id: &Uuid| Outcome::new(id.to_string(), ItemResult::Skipped, "it would not be changed");

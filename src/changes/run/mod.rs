@@ -18,6 +18,8 @@ mod plan;
 mod preview;
 mod requested;
 
+use std::cell::Cell;
+
 use serde_json::{Value, json};
 use uuid::Uuid;
 
@@ -36,7 +38,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::domain::request::Confirmed;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::{Members, choose, drop_members};
+use crate::store::record::bulk::{Members, choose, keep_members};
 use crate::store::{AuditedTx, Request, Settled};
 use crate::ui::Progress;
 
@@ -56,6 +58,8 @@ struct Change<'a> {
     count_is_optional: bool,
     /// On a runner, what the requester saw before saying yes.
     confirmed: Option<Confirmed>,
+    /// How many items were left out of the plan because the requester saw them refused.
+    left_out: Cell<u64>,
 }
 
 /// Runs a change from selection to exit code.
@@ -76,7 +80,7 @@ pub async fn run(
     }
     requests::engine(context, async |context| match (context.is_requester(), change.applies_now) {
         (true, _) if !flags.dry_run => change.request(context).await,
-        (_, true) => change.apply(context).await,
+        (_, true) => change.apply(context).await.map(|conclusion| change.count_left_out(context, conclusion)),
         (_, false) => change.preview(context).await,
     })
     .await
@@ -122,6 +126,7 @@ impl<'a> Change<'a> {
             named,
             applies_now,
             confirmed,
+            left_out: Cell::default(),
         })
     }
 
@@ -200,7 +205,7 @@ impl<'a> Change<'a> {
         }
         let count = choose(tx, &self.chosen.members, self.action()).await?;
         match &self.confirmed {
-            Some(confirmed) => Ok(count - drop_members(tx, &confirmed.shown, false).await?),
+            Some(confirmed) => Ok(count - keep_members(tx, &confirmed.shown).await?),
             None => Ok(count),
         }
     }

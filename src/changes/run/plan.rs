@@ -81,10 +81,10 @@ impl Change<'_> {
     ) -> Result<Proposal> {
         let service = tx.capabilities().service.clone();
         // Chunks know nothing of the preview, so what it showed as refused must stay out of the plan.
-        let count = match &self.confirmed {
-            Some(confirmed) => count - drop_members(tx, &confirmed.refused, true).await?,
-            None => count,
-        };
+        if let Some(confirmed) = &self.confirmed {
+            self.left_out.set(drop_members(tx, &confirmed.refused).await?);
+        }
+        let count = count - self.left_out.get();
         if self.applies_now && count == 0 {
             return Ok(Proposal { service, assessment: None });
         }

@@ -3,6 +3,7 @@
 use uuid::Uuid;
 
 use super::Change;
+use super::consent::Member;
 use super::plan::Proposal;
 use crate::changes::assessment::{Assessment, JudgeOptions};
 use crate::changes::requests::{self, Additions};
@@ -32,41 +33,44 @@ impl Change<'_> {
                 _ if self.flags.yes || !context.console.interactive() => {
                     (self.unassessed(context).await?, Vec::new())
                 }
-                Some(ids) => (self.assess_ids(context, ids, &Trial::default()).await?, ids.to_vec()),
+                Some(ids) => (
+                    self.assess_ids(context, ids, &Trial::default()).await?,
+                    ids.iter().map(|id| (None, *id)).collect(),
+                ),
                 None => self.assess_matches(context).await?,
             };
             additions.overrides = self.ask(context, &proposal)?.overrides;
             additions.confirmed =
                 proposal.assessment.map(|assessment| Confirmed { shown, refused: assessment.refused });
         }
-        let is_planned = |confirmed: &&Confirmed| {
-            self.named.is_none()
-                && (self.needs_plan() || !self.fits_one_transaction(confirmed.shown.len() as u64))
-        };
-        let left_out =
-            additions.confirmed.as_ref().filter(is_planned).map_or(0, |confirmed| confirmed.refused.len());
-        let conclusion = requests::submit(context, &self.request, additions).await?;
+        requests::submit(context, &self.request, additions).await
+    }
+
+    /// Reports the items that stayed out of the plan as if they had been skipped.
+    pub(super) fn count_left_out(&self, context: &mut Context<'_>, conclusion: Conclusion) -> Conclusion {
+        let left_out = self.left_out.get();
         if left_out == 0 {
-            return Ok(conclusion);
+            return conclusion;
         }
         context.console.note(&format!(
             "left out {} that the preview showed as skipped",
             counted(left_out, "item", "items")
         ));
-        Ok(match (conclusion.status, conclusion.made) {
+        match (conclusion.status, conclusion.made) {
             (ExitStatus::Ok, Some(_)) => conclusion.with_status(ExitStatus::Partial),
             (ExitStatus::Ok, None) => conclusion.with_status(ExitStatus::Conflict),
             _ => conclusion,
-        })
+        }
     }
 
     /// Assesses the matches of a filter in a read-only transaction, and returns their ids too.
-    pub(super) async fn assess_matches(&self, context: &mut Context<'_>) -> Result<(Proposal, Vec<Uuid>)> {
+    pub(super) async fn assess_matches(&self, context: &mut Context<'_>) -> Result<(Proposal, Vec<Member>)> {
         let (overrides, trial, progress) = (self.verb.overrides(), Trial::default(), self.progress(context));
         let assess = async |tx: &mut ReadTx<'_>| {
             let members = &self.chosen.members;
             let claims = matches(tx, members, self.action()).await?;
-            let ids: Vec<Uuid> = claims.iter().flat_map(|claim| claim.ids.iter().copied()).collect();
+            let ids: Vec<Member> =
+                claims.iter().flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id))).collect();
             check_count(ids.len() as u64, self.flags.expect, self.bulk.max_items, self.count_is_optional)?;
             self.require_canary_choice(ids.len() as u64)?;
             let options = JudgeOptions {

@@ -13,7 +13,7 @@ pub(in crate::checks) const PROBE: Probe = Probe {
 };
 
 async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
-    let lists_library = cache.options.for_people && cache.options.library_sagas;
+    let lists_library = cache.options.library_sagas;
     let sagas = cache.sagas(tx).await?;
     let message = counted(sagas.stuck, "saga is stuck", "sagas are stuck");
     let reading = of_sagas(sagas, sagas.stuck, message.clone(), "saga stuck".to_owned());

@@ -293,7 +293,6 @@ pub static KIND: Kind<OperationRow> = Kind {
         Column::new("os_user", "the OS user").wide().shows(|row| row.operation.os_user.clone().into()),
         Column::new("host", "host the command ran on").wide().shows(|row| row.operation.host.clone().into()),
         Column::new("database_role", "the database role")
-            .wide()
             .shows(|row| row.operation.database_role.clone().into()),
         Column::new("started_at", "start time").shows(|row| row.operation.started_at.into()),
         Column::new("settled_at", "end time").wide().shows(|row| row.operation.settled_at.into()),

@@ -57,7 +57,7 @@ pub(super) fn alert(subject: String, several: bool, findings: &[Finding]) -> Ale
         let counts =
             finding.measured.iter().filter(|one| one.unit == Unit::Count && one.state() != State::Ok);
         Problem {
-            key: format!("{}{}", origin(finding, several, '/'), finding.name),
+            key: Some(format!("{}{}", origin(finding, several, '/'), finding.name)),
             state: finding.state,
             count: counts.filter_map(whole_number).sum(),
             text: format!("{}{text}{}", origin(finding, several, ' '), remedy.unwrap_or_default()),
@@ -69,7 +69,9 @@ pub(super) fn alert(subject: String, several: bool, findings: &[Finding]) -> Ale
             ),
         }
     });
-    Alert { problems: problems.collect(), ..Alert::new("check", subject) }
+    let acknowledged = findings.iter().filter(|finding| finding.acknowledged.is_some());
+    let notes = acknowledged.map(|finding| describe(finding, several)).collect();
+    Alert { problems: problems.collect(), notes, ..Alert::new("check", subject) }
 }
 
 pub(super) fn worst(findings: &[Finding]) -> State {

@@ -10,7 +10,7 @@ use uuid::Uuid;
 use crate::changes::selection::Filter;
 use crate::commands::looks::{self, LookFlags};
 use crate::context::Context;
-use crate::domain::printed::{command, quote};
+use crate::domain::printed::{program, quote};
 use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::filters::DeadLetterFlags;
@@ -113,8 +113,12 @@ impl Export {
             context.console.warn(&format!("no dead letter found for {id}"));
         }
         if let Some(path) = self.to.filter(|_| count > 0) {
-            context
-                .next_step("to import them", &command!("dlq import {}", quote(&path.display().to_string())));
+            // Without our connection flags, because they belong in another database.
+            let file = quote(&path.display().to_string());
+            context.console.suggest(&format!(
+                "to import them elsewhere: {} dlq import {file} --profile NAME",
+                program()
+            ));
         }
         Ok(status_of_shown(context.status_of_list(count), count > 0, !unknown.is_empty()))
     }

@@ -98,7 +98,7 @@ async fn runner(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     let runners = requests::runners(tx).await?;
     let finding = match runners.alive {
         0 => Finding::new(Status::Warning, "runner", runners.sentence(tx.now()))
-            .remedy(format!("start {}; until then, requesters can't make changes", command!("runner"))),
+            .remedy("start the runner; until then, requesters can't make changes".to_owned()),
         _ => Finding::ok("runner", runners.sentence(tx.now())),
     };
     Ok(Vec::from_iter((runners.seen_at.is_some() || tx.capabilities().is_requester).then_some(finding)))

@@ -29,9 +29,16 @@ impl Cancel {
     /// Cancels the operation once any running chunk has committed. There is no prompt, because this only stops work.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         context.console.layout().shown(&report::RESULTS)?;
-        if context.is_requester() && !self.change.dry_run && context.store.cancel_request(self.id).await? {
-            context.console.note("cancelled the request before it changed anything");
-            return Ok(ExitStatus::Ok.into());
+        if context.is_requester() && !self.change.dry_run {
+            if context.store.cancel_request(self.id).await? {
+                context.console.note("cancelled the request before it changed anything");
+                return Ok(ExitStatus::Ok.into());
+            }
+            if context.store.abandon_request(self.id).await? {
+                context
+                    .console
+                    .warn("the operation's runner has stopped, and no other runner will continue it now");
+            }
         }
         let operation = find_open(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);

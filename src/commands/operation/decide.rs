@@ -74,6 +74,9 @@ async fn decide(
     let now = find(context, id).await?;
     report::report_recorded(context, id, request.action.name(), now.tally()).await?;
     context.console.note(&match decision {
+        Decision::Approved if now.selection.get("runner").is_some() => {
+            format!("approved; its requester (role {}) can now apply it within 24 hours", now.database_role)
+        }
         Decision::Approved => {
             format!("approved; apply it within 24 hours with {}", command!("operation apply {id}"))
         }

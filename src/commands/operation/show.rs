@@ -19,6 +19,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::store::record::bulk::{Operation, operation};
 use crate::store::record::outcomes::of_operation;
+use crate::store::record::requests;
 use crate::store::record::retention;
 
 #[derive(Args, Clone, Debug)]
@@ -37,9 +38,11 @@ pub struct Show {
 impl Show {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
         let found = find(context, self.id).await?;
-        let Operation { action, state, actor, reason, started_at, .. } = &found;
+        let Operation { action, state, actor, database_role, reason, started_at, .. } = &found;
         let since = started_at.ago(context.now());
-        context.console.note(&format!("{action}, {state}; planned {since} by {actor}: {reason}"));
+        context
+            .console
+            .note(&format!("{action}, {state}; planned {since} by {actor} (role {database_role}): {reason}"));
         if let Some(approval) = approver::approval_status(&found, context.now()) {
             context.console.note(&approval);
         }
@@ -136,11 +139,16 @@ pub(in crate::commands) async fn find(context: &mut Context<'_>, id: Uuid) -> Re
         }
         _ => true,
     });
-    found.ok_or_else(|| {
-        Error::not_found(format!("operation {id} not found")).hint(format!(
+    if let Some(found) = found {
+        return Ok(found);
+    }
+    let request = context.store.read_bare(async |tx| requests::status(tx, id).await).await.ok().flatten();
+    Err(match request {
+        Some(request) => Error::not_found(format!("request {id} has no operation: {}", request.describe())),
+        None => Error::not_found(format!("operation {id} not found")).hint(format!(
             "run {} for open operations, or {} for the full history",
             command!("operation list"),
             command!("audit list")
-        ))
+        )),
     })
 }

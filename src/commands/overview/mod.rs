@@ -20,7 +20,7 @@ use crate::error::{ExitStatus, Result};
 use crate::flags::at_least::at_least;
 use crate::store::service::dead_letter_totals::StatusCount;
 use crate::store::service::overview::WorkCounts;
-use crate::view::{Column, Field, Kind, Rows, Shape, Summary};
+use crate::view::{Column, Field, Format, Kind, Rows, Shape, Summary};
 
 /// How many blocked streams are listed.
 const WORST: usize = 5;
@@ -66,6 +66,12 @@ impl Overview {
                 services.iter().map(|service| draw(service, database, layout)).collect();
             context.console.print_styled(&screens.join("\n"))?;
         } else {
+            let layout = context.console.layout_mut();
+            if layout.format == Format::Markdown && !layout.wide {
+                // A ticket should open with the problems, as the screen does.
+                let columns = ["service", "needs", "on_hold", "tables", "dead_letters"];
+                layout.columns.get_or_insert_with(|| columns.map(str::to_owned).into());
+            }
             report(context, &services)?;
         }
         notes.iter().for_each(|note| context.console.note(note));
@@ -226,6 +232,7 @@ pub static KIND: Kind<Vitals> = Kind {
             "problems that need attention, most urgent first, followed by checks with no result",
             &needs::COLUMNS,
         )
+        .labelled("Needs attention")
         .shows(|vitals| needs::rows(&vitals.findings).into()),
         Column::nested("tables", "the work tables; null if they could not be read", &TABLES)
             .shows(|vitals| tables(vitals).into()),

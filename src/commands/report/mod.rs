@@ -143,8 +143,7 @@ impl Report {
 fn alert(incidents: &[Incident], missing: &[String]) -> Alert {
     let names: Vec<String> = incidents.iter().map(Incident::name).collect();
     let mut alert = Alert::new("report", names.join(", "));
-    let problem =
-        |state, text: String, command| Problem { key: text.clone(), state, count: 0, text, command };
+    let problem = |state, text: String, command| Problem { key: None, state, count: 0, text, command };
     alert.problems.extend(missing.iter().map(|why| problem(State::Unknown, why.clone(), None)));
     for (incident, name) in incidents.iter().zip(&names) {
         let about = |text: &str| if names.len() > 1 { format!("{name}: {text}") } else { text.to_owned() };

@@ -19,6 +19,7 @@ use crate::domain::redact::Redactor;
 use crate::domain::redact::command_line::redact_argv;
 use crate::domain::runbook::{Runbook, Step, StepOutput, StepResult, exit_of, worst};
 use crate::domain::shell::quote_argument;
+use crate::domain::tools::text::counted;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::Request;
 use crate::view::Summary;
@@ -83,17 +84,27 @@ impl Steps<'_> {
             // The message of any other step is its output, which may contain a payload.
             let why =
                 line.message.as_deref().filter(|why| line.ran.is_none() || [SKIPPED, FOUND].contains(why));
-            let words: Vec<String> =
-                redact_argv(&step.run, &self.redactor).iter().map(|word| quote_argument(word)).collect();
-            Problem {
-                key: line.name.clone(),
-                state: State::Critical,
-                count: line.ran.as_ref().and_then(|ran| ran.rows).unwrap_or_default(),
-                text: format!(
+            // Pasting `--fail-if-new` would write its file, or find nothing new.
+            let repeatable = without_fail_if_new(step);
+            let words: Vec<String> = redact_argv(&repeatable.run, &self.redactor)
+                .iter()
+                .map(|word| quote_argument(word))
+                .collect();
+            let count = line.ran.as_ref().and_then(|ran| ran.rows).unwrap_or_default();
+            let text = match why {
+                Some(FOUND) => format!("Step `{}` found {}.", line.name, counted(count, "match", "matches")),
+                why => format!(
                     "Step `{}` failed{exit}. {}",
                     line.name,
                     why.unwrap_or("Run its command to see why:")
                 ),
+            };
+            let is_only_new = why == Some(FOUND) && repeatable.run != step.run;
+            Problem {
+                key: (!is_only_new).then(|| line.name.clone()),
+                state: State::Critical,
+                count,
+                text,
                 command: Some(Command::new(words.join(" ")).line()),
             }
         });

@@ -57,11 +57,11 @@ fn is_watched(saga: &Saga) -> bool {
 /// What to do about a stuck saga.
 pub fn next_step(saga: &Saga) -> &'static str {
     if saga.state.as_deref() == Some(ABANDONED) {
-        "Fix its failing messages, then call ReDriveAbandonedSagaAsync. That exists only in C#; whizbang can't re-drive a saga."
+        "Fix its failing messages, then call ReDriveAbandonedSagaAsync from the service's C# code; whizbang can't re-drive a saga."
     } else if is_watched(saga) {
         "Its watchdog should have ended it by now. Check whether its messages or the watchdog's tick are blocked."
     } else {
-        "Replay its dead letters, including any watchdog tick. Otherwise only C# can arm a new tick: turn on the library's watchdog sweep."
+        "If it has dead letters, replay them. If not, enable the library's watchdog sweep in the service's code, which schedules a new tick."
     }
 }
 

@@ -80,6 +80,11 @@ impl Instant {
         self.to_string()
     }
 
+    /// RFC 3339 in UTC, without the fraction of a second.
+    pub fn rfc3339_seconds(self) -> String {
+        self.chrono().map_or_else(|| self.rfc3339(), |time| time.to_rfc3339_opts(SecondsFormat::Secs, true))
+    }
+
     /// As [`Instant::rfc3339`], with the offset of the local time zone. Years outside 0001..=9999 stay in UTC.
     pub fn rfc3339_local(self) -> String {
         match self.chrono() {

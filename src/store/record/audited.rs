@@ -183,13 +183,13 @@ impl Store {
         if error.status() != ExitStatus::Forbidden {
             return error;
         }
-        if self.is_requester().await.unwrap_or_default() {
+        let missing = self.read(async |tx| privileges::missing_for(tx, action.name()).await).await;
+        let missing = missing.unwrap_or_default();
+        if !missing.is_empty() && self.is_requester().await.unwrap_or_default() {
             return error
                 .hint("this command can't be sent to a runner, so it needs a role with direct access");
         }
-        let missing = self.read(async |tx| privileges::missing_for(tx, action.name()).await).await;
         missing
-            .unwrap_or_default()
             .into_iter()
             .fold(error, |error, grant| error.hint(format!("ask the schema owner to run `{grant}`")))
     }

@@ -104,7 +104,8 @@ pub struct LastChange {
 /// waiting or was interrupted. The change may not be undoable.
 pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<(Option<LastChange>, Option<Uuid>)> {
     tx.capabilities().require_approvals()?;
-    let find = statement(LAST_CHANGE).bind(actor.to_owned()).bind(tx.service());
+    let find =
+        statement(LAST_CHANGE).bind(actor.to_owned()).bind(tx.service()).bind(tx.capabilities().is_requester);
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
         tx.row("find the last change", find).await?;
     Ok((id.zip(is_older).map(|(id, is_older)| LastChange { id, is_older }), unfinished))

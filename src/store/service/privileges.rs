@@ -193,7 +193,7 @@ fn needs(dead_letters: bool) -> BTreeSet<(&'static str, &'static str, &'static s
     }
     call("audit", &["is_approved", "money_at_risk", "record_look", "items_digest", "prunes_of"]);
     call("audit", &["notification_state"]);
-    call(REQUEST, &["submit_request", "cancel_request", "needs_approval"]);
+    call(REQUEST, &["submit_request", "cancel_request", "abandon_request", "needs_approval"]);
     call(APPROVE, &["decide_operation"]);
     call("promote", &["mark_dead_letter_permanently_failed", "schedule_next_dead_letter_attempt"]);
     call("retry", &["compute_partition"]);

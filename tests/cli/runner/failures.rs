@@ -5,6 +5,7 @@ use nix::sys::signal::Signal;
 use super::{HELD, Team};
 use crate::support::command::{Running, Whizbang};
 use crate::support::pooler::Pooler;
+use crate::support::row::Row;
 
 const OPEN: &str = "SELECT count(*) FROM whizbang_operator.requests WHERE state IN ('waiting', 'running')";
 
@@ -72,7 +73,7 @@ async fn the_operation_continues_without_its_requester() {
     let requester = slow_replay(&team).await;
     requester.signal(Signal::SIGINT);
     let output = requester.wait().expect_status(130);
-    assert!(output.stderr.contains("the runner continues"), "{}", output.stderr);
+    assert!(output.stderr.contains("the request stays with the runner"), "{}", output.stderr);
     each_was_replayed_once(&team).await;
 }
 
@@ -190,4 +191,105 @@ async fn a_runner_without_its_grants_says_which_it_needs() {
     let team = Team::new().await;
     let output = team.command(&team.requester, &["runner"]).run().expect_status(9);
     assert!(output.stderr.contains("--runner"), "{}", output.stderr);
+}
+
+#[tokio::test]
+async fn a_takeover_does_not_get_past_a_canary_that_failed() {
+    let team = Team::new().await;
+    team.db.insert(Row::live_instance()).await;
+    team.dead_letters(6).await;
+    let first = team.start_runner().await;
+    let requester = team.change(&["replay", "--all", "--expect", "6", "--canary", "2", "--yes"]).spawn();
+    team.db.until("SELECT count(*) = 2 FROM wh_outbox").await;
+    first.running.signal(Signal::SIGTERM);
+    first.running.wait();
+    let fail = [
+        "promote",
+        "--table",
+        "outbox",
+        "--all",
+        "--expect",
+        "2",
+        "--generation",
+        "g",
+        "--reason",
+        "r",
+        "--yes",
+    ];
+    Whizbang::new(&team.db).args(fail).run().expect_status(0);
+    let _second = team.start_runner().await;
+    let output = requester.wait();
+    assert!(output.stderr.contains("2 of 2 messages failed again"), "{output:#?}");
+    assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
+}
+
+#[tokio::test]
+async fn cancelling_without_a_runner_prevents_the_takeover() {
+    let team = Team::new().await;
+    let runner = team.start_runner().await;
+    let requester = slow_replay(&team).await;
+    runner.running.signal(Signal::SIGTERM);
+    runner.running.wait();
+    let id: String = team.db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
+    let output = team.request(&["operation", "cancel", &id]).expect_status(8);
+    assert!(output.stderr.contains("no other runner will continue it"), "{}", output.stderr);
+    assert!(!requester.wait().expect_status(6).stderr.contains("nothing was changed"));
+    team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    assert!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await < 12);
+}
+
+#[tokio::test]
+async fn a_role_whose_requests_fill_its_slots_can_still_cancel_and_blocks_nobody() {
+    let team = Team::new().await;
+    let other = super::role(&team.db, "", &["--requester"]).await;
+    let _runner = team.start_runner().await;
+    for _ in 0..2 {
+        team.db.insert(Row::outbox()).await;
+    }
+    let ids = team.dead_letters(17).await;
+    let paused =
+        |ids: &[String]| team.change(&["replay", &ids[0], &ids[1], "--max-waiting", "1", "--yes"]).spawn();
+    let _requesters: Vec<Running> = ids[1..].chunks(2).map(paused).collect();
+    team.db.until(&format!("SELECT ({OPEN}) = 8 AND count(*) = 4 FROM whizbang_operator.operations")).await;
+    let id: String = team.db.scalar("SELECT min(operation_id::text) FROM whizbang_operator.operations").await;
+    team.command(&other, &["dlq", "hold", &ids[0], "--reason", "r", "--yes"]).run().expect_status(0);
+    team.request(&["operation", "cancel", &id]).expect_status(0);
+}
+
+#[tokio::test]
+async fn a_runner_that_died_before_its_reply_leaves_the_result_to_the_next() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.dead_letters(2).await;
+    let plan =
+        team.change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"]).run().expect_status(0).stdout;
+    let words = serde_json::json!({"words": ["operation", "apply", "--reason=r", "--", plan.trim()]});
+    team.request(&["operation", "apply", plan.trim()]).expect_status(0);
+    let last = "request_id::text = (SELECT max(request_id::text) FROM whizbang_operator.requests)";
+    let unanswered = format!("state = 'running', outcome = NULL, command = '{words}'");
+    team.db.execute(&format!("UPDATE whizbang_operator.requests SET {unanswered} WHERE {last}")).await;
+    team.db.until(&format!("SELECT ({OPEN}) = 0")).await;
+    let reply = format!("SELECT outcome ->> 'exit_code' FROM whizbang_operator.requests WHERE {last}");
+    assert_eq!(team.db.scalar::<String>(&reply).await, "0");
+}
+
+#[tokio::test]
+async fn a_request_that_waits_for_cron_can_be_looked_up_and_cancelled() {
+    let team = Team::new().await;
+    let once =
+        |interval: &str| team.command(&team.runner, &["runner", "--once", "--interval", interval]).run();
+    once("30d").expect_status(2);
+    once("1h").expect_status(0);
+    team.db.execute("UPDATE whizbang_operator.runners SET seen_at = now() - interval '1 minute'").await;
+    once("5m").expect_status(0);
+    let id = team.dead_letters(1).await.remove(0);
+    let _requester = team.change(&["dlq", "hold", &id, "--yes"]).spawn();
+    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    let in_time = "SELECT request_id::text FROM whizbang_operator.requests WHERE expires_at < now() + interval '6 minutes'";
+    let request: String = team.db.scalar(in_time).await;
+    let shown =
+        || team.command(&team.requester, &["operation", "show", &request]).run().expect_status(6).stderr;
+    assert!(shown().contains("it is waiting for a runner"));
+    team.request(&["operation", "cancel", &request]).expect_status(0);
+    assert!(shown().contains("it was cancelled"));
 }

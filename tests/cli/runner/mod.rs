@@ -474,3 +474,32 @@ async fn the_example_manifest_starts_a_production_runner() {
         "production"
     );
 }
+
+#[tokio::test]
+async fn a_repair_that_the_preview_refuses_is_not_submitted() {
+    let (db, id) = saga::repair::paid("PAID").await;
+    let mut team = Team::of(db, &saga::repair::by_sql()).await;
+    let _runner = team.start_runner().await;
+    // Only the runner knows how to compensate.
+    team.config = saga::CONFIG.to_owned();
+    team.change(&["saga", "compensate", &id]).spawn_on_terminal().finish().expect_status(6);
+    team.change(&["saga", "compensate", &id]).run().expect_status(6);
+    assert_eq!(team.db.scalar::<String>("SELECT state FROM checkouts").await, "PAID");
+    team.change(&["saga", "compensate", "-", "--yes"]).stdin(id).run().expect_status(0);
+    assert_eq!(team.db.scalar::<String>("SELECT state FROM checkouts").await, "COMPENSATED");
+}
+
+#[tokio::test]
+async fn a_row_that_arrives_in_another_table_during_the_prompt_stays_unchanged() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    let id = team.db.insert(Row::outbox().failed("timeout")).await;
+    let mut terminal = team.change(&["park", "--error-contains", "timeout"]).spawn_on_terminal();
+    terminal.expect("[y/N]");
+    team.db.insert(Row::inbox().id(id).failed("timeout")).await;
+    terminal.send_line("y");
+    terminal.finish().expect_status(0);
+    let parked = |table: &str| format!("SELECT count(*) FROM {table} WHERE scheduled_for = 'infinity'");
+    assert_eq!(team.db.scalar::<i64>(&parked("wh_outbox")).await, 1);
+    assert_eq!(team.db.scalar::<i64>(&parked("wh_inbox")).await, 0);
+}

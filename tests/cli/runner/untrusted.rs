@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{Role, Team, role, sql};
+use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 
 async fn submit(role: &Role, command: &Value) -> String {
@@ -73,8 +74,7 @@ async fn guards_apply_whatever_a_request_says_was_confirmed() {
     let message = uuid::Uuid::now_v7();
     team.db.insert(DeadLetter::alone().source(message).column("operator_disposition", 3)).await;
     let words = json!(["replay", "--reason=r", "--", message]);
-    let request =
-        json!({"words": words, "confirmed": {"shown": [message], "refused": []}, "overrides": ["all"]});
+    let request = json!({"words": words, "confirmed": {"shown": [[null, message]], "refused": []}, "overrides": ["all"]});
     assert_ne!(reply(&team, &request).await["exit_code"], 0);
     assert_eq!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
 }
@@ -142,4 +142,17 @@ async fn one_role_cannot_flood_the_runner() {
     };
     assert_eq!(sql(&team.requester, &submit(20)).await, Ok(Some("20".to_owned())));
     assert_eq!(sql(&team.requester, &submit(1)).await, Err("54000".to_owned()));
+}
+
+#[tokio::test]
+async fn a_claimed_name_does_not_redirect_somebody_elses_undo() {
+    let team = Team::new().await;
+    let bob = role(&team.db, "", &["--requester"]).await;
+    let _runner = team.start_runner().await;
+    let id = team.dead_letters(1).await.remove(0);
+    team.request(&["dlq", "hold", &id, "--actor", "bob"]).expect_status(0);
+    let undo = ["undo", "--actor", "bob", "--reason", "r", "--yes"];
+    team.command(&bob, &undo).run().expect_status(6);
+    Whizbang::new(&team.db).args(undo).run().expect_status(6);
+    assert_eq!(team.held().await, 1);
 }

@@ -80,7 +80,8 @@ impl Finished {
         let can_be_undone = |one: &&Operation| one.action.parse().is_ok_and(Action::can_be_undone);
         let undoable = changed.filter(can_be_undone).filter(|one| one.action != Action::Undo.name());
         let undone = changed.and_then(|one| one.parameters["operation"].as_str()?.parse().ok());
-        let records = operations
+        let records = own
+            .map_or(operations, std::slice::from_ref)
             .iter()
             .map(|one| printed::Command::new(format!("audit show {}", one.operation_id)).line());
         let row = Row {

@@ -99,9 +99,14 @@ queries! {
     // $1 operation  $2 ids
     DROP_AMONG = ["
         DELETE FROM whizbang_operator.members AS m WHERE m.operation_id = $1 AND m.id = ANY ($2::uuid[])"];
+
+    // $1 operation  $2 the ids to keep  $3 their work tables, or empty texts
     DROP_OTHERS = ["
         DELETE FROM whizbang_operator.members AS m
-        WHERE m.operation_id = $1 AND NOT EXISTS (SELECT FROM unnest($2::uuid[]) AS kept (id) WHERE kept.id = m.id)"];
+        WHERE m.operation_id = $1 AND NOT EXISTS (
+            SELECT FROM unnest($2::uuid[], $3::text[]) AS kept (id, source_table)
+            WHERE kept.id = m.id AND kept.source_table IN ('', m.source_table)
+        )"];
 
     // Removes and returns all members of an operation that runs in one transaction.
     // $1 operation
@@ -329,10 +334,19 @@ impl FromRow<'_, PgRow> for Match {
     }
 }
 
-/// Removes the members that are among `ids` or, unless `among` is set, those that are not. Returns their number.
-pub async fn drop_members(tx: &mut AuditedTx<'_>, ids: &[Uuid], among: bool) -> Result<u64> {
-    let drop =
-        statement(if among { DROP_AMONG } else { DROP_OTHERS }).bind(tx.operation_id()).bind(ids.to_vec());
+/// Removes these members, and returns how many there were.
+pub async fn drop_members(tx: &mut AuditedTx<'_>, ids: &[Uuid]) -> Result<u64> {
+    let drop = statement(DROP_AMONG).bind(tx.operation_id()).bind(ids.to_vec());
+    tx.execute("leave out the refused items", drop).await
+}
+
+/// Removes all other members, and returns how many there were.
+pub async fn keep_members(tx: &mut AuditedTx<'_>, kept: &[(Option<WorkTable>, Uuid)]) -> Result<u64> {
+    let (tables, ids): (Vec<String>, Vec<Uuid>) = kept
+        .iter()
+        .map(|(table, id)| (table.map(WorkTable::wh_name).unwrap_or_default().to_owned(), *id))
+        .unzip();
+    let drop = statement(DROP_OTHERS).bind(tx.operation_id()).bind(ids).bind(tables);
     tx.execute("leave out what was not confirmed", drop).await
 }
 

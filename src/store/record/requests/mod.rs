@@ -25,6 +25,9 @@ queries! {
     // $1 request
     CANCEL = ["SELECT whizbang_operator.cancel_request($1)"];
 
+    // $1 operation
+    ABANDON = ["SELECT whizbang_operator.abandon_request($1)"];
+
     // Stores the reply, unless the request was cancelled or taken over.
     // $1 request  $2 runner  $3 reply
     FINISH = ["
@@ -36,9 +39,13 @@ queries! {
     RETIRE = ["UPDATE whizbang_operator.runners AS r SET expected_until = now() WHERE r.runner_id = $1 RETURNING r.runner_id"];
 
     // Forgets old requests and runners. The runner that calls this has just registered, so one always remains.
+    // It also replaces the earlier runs from cron, which counted as alive until their next run.
     // $1 service
     FORGET = ["
-        WITH forgotten AS (
+        WITH superseded AS (
+            UPDATE whizbang_operator.runners AS r SET expected_until = now()
+            WHERE r.service = $1 AND r.seen_at < now() - interval '10 seconds' AND r.expected_until > now()
+        ), forgotten AS (
             DELETE FROM whizbang_operator.requests AS q
             WHERE q.service = $1 AND q.state NOT IN ('waiting', 'running') AND q.submitted_at < now() - interval '7 days'
         )
@@ -58,7 +65,7 @@ queries! {
 
     // $1 request
     STATUS = ["
-        SELECT CASE WHEN q.state = 'waiting' AND q.expires_at < now() THEN 'expired' ELSE q.state END AS state, q.outcome
+        SELECT q.state, q.state = 'waiting' AND q.expires_at < now() AS is_overdue, q.outcome
         FROM whizbang_operator.requests AS q
         WHERE q.request_id = $1"];
 }
@@ -94,7 +101,23 @@ impl Runners {
 pub struct Status {
     /// `waiting`, `running`, `finished`, `cancelled` or `expired`.
     pub state: String,
+    /// Whether it is still waiting after its expiry time.
+    pub is_overdue: bool,
     pub outcome: Option<Json<Reply>>,
+}
+
+impl Status {
+    /// Why the request has no operation.
+    pub fn describe(&self) -> String {
+        let error = self.outcome.as_ref().and_then(|reply| reply.error.clone());
+        match self.state.as_str() {
+            "waiting" if !self.is_overdue => "it is waiting for a runner".to_owned(),
+            "waiting" | "expired" => "it expired".to_owned(),
+            "running" => "a runner is starting it".to_owned(),
+            "cancelled" => "it was cancelled".to_owned(),
+            _ => error.unwrap_or_else(|| "it had nothing to change".to_owned()),
+        }
+    }
 }
 
 pub struct Runner {
@@ -111,6 +134,8 @@ pub struct Runner {
 pub struct Claimed {
     pub request_id: Uuid,
     pub database_role: String,
+    /// Including this one.
+    pub attempts: i32,
     /// Any JSON at all, so it is parsed later.
     pub command: String,
 }
@@ -130,8 +155,11 @@ pub async fn runners(tx: &mut ReadTx<'_>) -> Result<Runners> {
     Ok(tx.optional("look for runners", ask).await?.unwrap_or_default())
 }
 
-pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Status> {
-    tx.row("read the request", statement(STATUS).bind(request)).await
+pub async fn status(tx: &mut ReadTx<'_>, request: Uuid) -> Result<Option<Status>> {
+    if !tx.capabilities().requests_readable {
+        return Ok(None);
+    }
+    tx.optional("read the request", statement(STATUS).bind(request)).await
 }
 
 impl Store {
@@ -144,6 +172,12 @@ impl Store {
     /// Returns true if the request has changed nothing, and now never will.
     pub async fn cancel_request(&mut self, request: Uuid) -> Result<bool> {
         Ok(self.unaudited::<(bool,)>("cancel the request", statement(CANCEL).bind(request)).await?
+            == [(true,)])
+    }
+
+    /// Keeps other runners from continuing an operation whose runner is gone. Returns whether there was one.
+    pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
+        Ok(self.unaudited::<(bool,)>("stop the request", statement(ABANDON).bind(operation)).await?
             == [(true,)])
     }
 

@@ -11,7 +11,7 @@ WITH heartbeat AS (
     WHERE NOT EXISTS (SELECT FROM whizbang_operator.runners AS r WHERE r.runner_id = $1 AND r.seen_at > now() - interval '2 seconds')
     ON CONFLICT (runner_id) DO UPDATE SET seen_at = excluded.seen_at, expected_until = excluded.expected_until
 ), free AS MATERIALIZED (
-    SELECT q.request_id,
+    SELECT q.request_id, q.database_role, q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,1}' = 'cancel' AS is_cancel,
            CASE q.state WHEN 'waiting' THEN q.expires_at < now()
                         ELSE (r.seen_at > now() - interval '10 minutes') IS NOT TRUE OR q.attempts >= 10
            END AS is_over
@@ -24,8 +24,17 @@ WITH heartbeat AS (
 ), expired AS (
     UPDATE whizbang_operator.requests AS q SET state = 'expired', command = NULL
     WHERE q.request_id IN (SELECT free.request_id FROM free WHERE free.is_over)
+), queued AS (
+    -- One role gets at most four of the slots.
+    SELECT free.request_id,
+           row_number() OVER (PARTITION BY free.database_role ORDER BY free.request_id)
+           + (SELECT count(*) FROM whizbang_operator.requests AS q WHERE q.request_id = ANY ($6) AND q.database_role = free.database_role) AS slot
+    FROM free
+    WHERE NOT free.is_over AND free.is_cancel IS NOT TRUE
 )
 UPDATE whizbang_operator.requests AS q
 SET state = 'running', runner_id = $1, runner_role = session_user, attempts = q.attempts + 1
-WHERE q.request_id IN (SELECT free.request_id FROM free WHERE NOT free.is_over ORDER BY 1 LIMIT $7::int)
-RETURNING q.request_id, q.database_role::text, coalesce(q.command, 'null')::text AS command
+WHERE q.request_id IN ((SELECT queued.request_id FROM queued WHERE queued.slot <= 4 ORDER BY 1 LIMIT $7::int)
+                       -- A cancellation needs no slot, because it frees one.
+                       UNION ALL SELECT free.request_id FROM free WHERE free.is_cancel AND NOT free.is_over)
+RETURNING q.request_id, q.database_role::text, q.attempts, coalesce(q.command, 'null')::text AS command
