@@ -59,7 +59,7 @@ pub enum Command {
     Check(commands::check::Check),
     /// Print Prometheus metrics
     Metrics(commands::metrics::Metrics),
-    /// Handle an incident on one live screen, or print samples
+    /// Open a live incident dashboard, or print samples
     Watch(commands::watch::Watch),
     /// Diagnose, park and unpark streams
     #[command(subcommand)]
@@ -91,7 +91,7 @@ pub enum Command {
     Undo(commands::undo::Undo),
     /// Run a sequence of commands from a file, such as a cron job
     Runbook(commands::runbook::RunbookArgs),
-    /// Execute the changes that roles without write access request
+    /// Execute changes requested by roles without write access
     Runner(commands::runner::Runner),
     /// Inspect sagas and repair stuck ones
     #[command(subcommand)]
@@ -232,7 +232,7 @@ impl Command {
             | Self::Completions(_)
             | Self::Man(_)
             | Self::Demo(_)
-            | Self::Help(_) => Err(Error::bug("a command that needs no database asked for one")),
+            | Self::Help(_) => Err(Error::bug("an offline command requested a database connection")),
         }
     }
 }

@@ -164,7 +164,7 @@ impl Context<'_> {
         }
         if !self.store.unknown().is_empty() {
             self.console
-                .warn(&format!("the schema has objects that this version doesn't know; see {doctor}"));
+                .warn(&format!("the schema has objects that this version doesn't recognize; see {doctor}"));
         }
         if !self.store.denied().is_empty() {
             self.console

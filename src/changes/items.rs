@@ -113,7 +113,7 @@ fn object_to_left_out<F>(planned: &mut [Planned<F>], overrides: &[&'static str],
             shown.named == named && tables.is_none_or(|(shown, now)| shown.source_table == now.source_table)
         };
         if let Some(shown) = left_out.iter().find(is_item) {
-            let why = format!("it was not part of what you confirmed; the preview said: {}", shown.message);
+            let why = format!("it was not included in the change you confirmed (preview: {})", shown.message);
             item.objections.push(Objection::new("not-agreed", why));
         }
     }

@@ -165,7 +165,7 @@ impl<F: Filter> Selection<F> {
         }
         if filter.tables().len() > 1 {
             return Err(Error::usage(
-                "with ids, `--table` takes a single table: the one the message is or was in",
+                "when used with ids, `--table` accepts only one table (the message's current or original one)",
             ));
         }
         let named = IdArgs { ids }.read(context.console)?;

@@ -65,7 +65,7 @@ impl Trial {
         if let Some(why) = self.not_tried {
             let why = match why {
                 NotTried::RowsLocked => "some rows are locked by other sessions",
-                NotTried::TooMany => "a trial run on this many rows would lock out the workers",
+                NotTried::TooMany => "a trial run on this many rows would block the workers",
             };
             console.note(&format!("this dry run shows only the plan: {why}"));
         }

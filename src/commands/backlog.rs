@@ -185,7 +185,7 @@ const DELAYS: &[Field<DelayRow>] = &[
 pub static KIND: Kind<InService<Schedule>> = Kind {
     name: "backlog",
     version: 1,
-    doc: "The messages of one service that are scheduled for later",
+    doc: "One service's messages that are scheduled for later",
     columns: &[
         InService::SERVICE,
         Column::new("scheduled", "number of messages scheduled to run automatically")

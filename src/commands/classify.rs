@@ -50,7 +50,7 @@ pub struct Classify {
     /// Circuit breaker state of the downstream service
     #[arg(long, value_enum, value_name = "STATE", help_heading = "Additional context")]
     breaker: Option<BreakerState>,
-    /// Time until which the circuit breaker stays open
+    /// When the circuit breaker's open period ends
     #[arg(long, value_name = "TIME", help_heading = "Additional context")]
     breaker_until: Option<String>,
 }
@@ -383,7 +383,7 @@ pub static KIND: Kind<Classification> = Kind {
         ATTEMPTS_USED_UP.shows(|row| attempts_used_up_cell(row.judgement.as_ref())),
         Column::new(
             "seen",
-            "number of failures attributed to this error: the attempts of this row (which keeps only its last error) plus those of the message's other dead letters with the same table and signature, including any that whizbang replayed and the service has since deleted",
+            "number of failures attributed to this error. Counts this row's attempts (a row keeps only its last error) and those of the message's other dead letters with the same table and signature, even if whizbang replayed them and the service has since deleted them",
         ).shows(|row| row.seen.into()),
         Column::new("seen_is_poison", "number of identical failures at which a message counts as poison")
             .shows(|row| row.limits.same_error.into()),

@@ -54,7 +54,7 @@ impl Connect {
         let flags = &globals.connection;
         if flags.database_url.is_some() || flags.profile.is_some() {
             return Err(Error::usage(
-                "`connect` creates a profile, so it takes neither --profile nor --database-url",
+                "`connect` creates a profile, so it doesn't accept --profile or --database-url",
             )
             .hint("use `--name` to name the new profile"));
         }

@@ -53,7 +53,7 @@ const COLUMNS: &[Field<InService<Bar>>] = &[
         .shows(|bar| bar.group.example.clone().into()),
     Column::new(
         "needs_you",
-        "number of dead letters that need a decision because no operator has made one and the service won't recover them automatically",
+        "number of dead letters awaiting an operator's decision because the service won't recover them automatically",
     )
     .right()
         .shows(|bar| bar.group.needs_decision.into()),

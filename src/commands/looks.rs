@@ -20,7 +20,7 @@ use crate::store::Request;
 #[derive(Args, Clone, Debug)]
 #[command(next_help_heading = "Body")]
 pub struct LookFlags {
-    /// Reason for viewing. Views are recorded in the audit log in production; `whizbang policy show` says where else
+    /// Reason for viewing, for the audit log. Views are logged in production and as listed by `whizbang policy show`
     /// [env: WHIZBANG_REASON]
     #[arg(long = "reason", id = "look_reason", value_name = "TEXT")]
     pub reason: Option<String>,

@@ -368,7 +368,7 @@ static FAMILIES: &[Family] = &[
     Family::gauge("whizbang_poison_candidates", "Unprocessed rows that have reached the attempt threshold."),
     Family::gauge(
         "whizbang_oldest_waiting_row_age_seconds",
-        "Age of the oldest row whose own state allows it to be claimed; 0 if there is none.",
+        "Age of the oldest claimable row, based on row state alone; 0 if there is none.",
     ),
     Family::gauge(
         "whizbang_blocked_streams",

@@ -40,7 +40,7 @@ pub struct Promote {
     /// Let the service requeue the messages automatically; they lose their stream position, and builds before October 2026 also drop columns
     #[arg(long)]
     let_service_recover: bool,
-    /// Also move all later messages in their streams, last first, so that none runs in the meantime
+    /// Also move all later messages in their streams, in reverse order so none can run meanwhile
     #[arg(long)]
     with_followers: bool,
     /// Print a bug report for the messages afterwards

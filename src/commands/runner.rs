@@ -8,10 +8,10 @@ use crate::domain::tools::time_input::parse_duration;
 
 #[derive(Args, Clone, Debug)]
 pub struct Runner {
-    /// Execute the waiting requests and exit, for cron
+    /// Run pending requests and exit (for cron jobs)
     #[arg(long)]
     pub once: bool,
-    /// How often cron starts it, at most 1h; requesters wait this long for the next run
+    /// Time between cron runs, at most 1h; requesters wait this long for the next run
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_interval, requires = "once")]
     pub interval: Duration,
 }

@@ -53,14 +53,14 @@ pub fn explain(attempts: i32, failed: bool, scheduled_for: Option<Instant>, now:
 }
 
 impl Wait {
-    /// Describes the wait: `backoff of 5m after attempt 4, which failed 2m ago`.
+    /// Describes the wait: `backing off for 5m after attempt 4 failed 2m ago`.
     pub fn sentence(self, attempts: i32, now: Instant) -> String {
         match self {
             Self::Due => "due".to_owned(),
             Self::Parked => "parked until someone unparks it".to_owned(),
             Self::BackOff { delay, failed_at } => {
                 format!(
-                    "backoff of {} after attempt {attempts}, which failed {}",
+                    "backing off for {} after attempt {attempts} failed {}",
                     exact(delay),
                     failed_at.relative_to(now)
                 )
@@ -178,7 +178,7 @@ mod tests {
         assert_eq!(explain(0, false, at(10), NOW), Wait::Planned);
         let wait = explain(4, true, at(180), NOW);
         assert_eq!(wait, Wait::BackOff { delay: secs(300), failed_at: NOW.saturating_sub(secs(120)) });
-        assert_eq!(wait.sentence(4, NOW), "backoff of 5m after attempt 4, which failed 2m ago");
+        assert_eq!(wait.sentence(4, NOW), "backing off for 5m after attempt 4 failed 2m ago");
     }
 
     proptest! {

@@ -54,7 +54,7 @@ impl DeadLetter {
             Next::GivenUp => "nothing; it was given up".to_owned(),
             Next::Held => "nothing; it is held until an operator acts, even after a deploy".to_owned(),
             Next::HeldUntilDeploy => format!(
-                "held until the next deploy, which makes it due again; then {}",
+                "held until the next deploy makes it due again; then {}",
                 self.policy_sentence()
             ),
             Next::HeldUntilCampaign => {
@@ -89,11 +89,11 @@ pub fn scan_note(rules: RecoveryRules) -> String {
     let every = super::tools::duration::exact(SCAN_INTERVAL);
     // Services with campaigns take a larger batch after each successful scan.
     let most = match rules.sweep_keeps_held {
-        true => "50 at first, up to 2000 if they succeed, 20 while the service is busy",
+        true => "50 per batch at first, up to 2000 if they succeed, or 20 while the service is busy",
         false => "up to 200",
     };
     let rests = match rules.sweep_keeps_held {
-        true => ". If most of them fail again three times in a row, it pauses for 1h",
+        true => ". It pauses for 1h if most messages fail in three consecutive batches",
         false => "",
     };
     let (loses, except) = match rules.follows_message {

@@ -192,9 +192,9 @@ impl BuiltIn {
     /// The rule as a sentence. Violations are keyed by message id unless the sentence says otherwise.
     pub const fn rule(self) -> &'static str {
         match self {
-            Self::InboxWithoutState => "every inbox row has the state row that it needs to be claimed",
+            Self::InboxWithoutState => "every inbox row has the state row required to claim it",
             Self::RecoveredButNowhere => {
-                "every recovered message has run or is queued: its projection shows a trace of the event since recovery, and no inbox row of an unhandled type has disappeared"
+                "every recovered message has run or is queued (its projection has seen the event since recovery, and no inbox row with an unhandled type has disappeared)"
             }
             Self::DeadLetterInTwoPlaces => {
                 "no dead letter exists in both public and the service's schema, unless it is recovered in both; findings are keyed by dead letter"

@@ -102,7 +102,7 @@ impl OtherId {
             Self::Instance { host_name, last_heartbeat_at, live } => {
                 let live = if *live { "alive" } else { "presumed gone" };
                 format!(
-                    "{id} is a service instance ({live}) on host {host_name}, last seen at {}; no command takes an instance id, but {} shows how many are running",
+                    "{id} is a service instance ({live}) on host {host_name}, last seen at {}. Commands don't accept instance ids, but {} shows how many instances are running",
                     last_heartbeat_at.rfc3339(),
                     of(command!("overview"))
                 )

@@ -126,7 +126,7 @@ fn closed_stream(evidence: &Evidence) -> Option<Objection> {
     Some(match &stream.restore {
         Some(Restore::Running) => Objection::new(
             "awaits-restore",
-            "its stream is being restored from the archive, and the service recovers the message after that",
+            "its stream is being restored from the archive; the service will recover the message afterwards",
         ),
         Some(Restore::Failed { error }) => {
             let error = error.as_deref().unwrap_or("no error was recorded");

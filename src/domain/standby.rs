@@ -22,7 +22,7 @@ impl Standby {
 
 impl fmt::Display for Standby {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(if self.paused { "this standby has paused replay and " } else { "this standby " })?;
+        f.write_str(if self.paused { "this standby has paused WAL replay and " } else { "this standby " })?;
         match self.lag_seconds.map(i64::unsigned_abs) {
             None => f.write_str("has an unknown lag"),
             Some(0) => f.write_str("is up to date"),

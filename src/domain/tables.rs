@@ -53,13 +53,13 @@ impl WorkTable {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, ValueEnum, Deserialize, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SourceTable {
-    /// A row of the outbox.
+    /// An outbox row.
     #[value(alias = "wh_outbox")]
     Outbox,
-    /// A row of the inbox.
+    /// An inbox row.
     #[value(alias = "wh_inbox")]
     Inbox,
-    /// An item of a projection.
+    /// A projection item.
     #[value(aliases = ["wh_perspective_events", "perspective-events", "perspectives"])]
     Perspective,
     /// The broker's own dead-letter queue.

@@ -16,7 +16,7 @@ use crate::input::records::unreadable;
 use crate::ui::Console;
 
 const SHORT_IDS: &str = "a short id must match a queued message, a dead letter or an operation; \
-                         files, pipes and changes without a confirmation prompt need whole ids";
+                         files, pipes and changes without a confirmation prompt require full ids";
 
 /// How many malformed lines are reported individually.
 const MAX_REPORTED_LINES: usize = 5;

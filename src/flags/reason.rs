@@ -26,7 +26,7 @@ pub struct ChangeFlags {
     /// Skip the approval in an emergency (recorded permanently in the audit log)
     #[arg(long)]
     pub break_glass: bool,
-    /// Continue even if this version doesn't recognize the service's schema and a trial run failed
+    /// Continue even if the service's schema is unrecognized and the trial run failed
     #[arg(long)]
     pub allow_unknown_schema: bool,
 }

@@ -67,7 +67,7 @@ pub fn send(request: &Request, result: &Result<Conclusion>, launch: &Launch, con
         Some(Err(error)) => {
             let why = error.with_causes();
             notifier.console.warn(&format!(
-                "problems are posted to {name} on every run, because that can't be recorded: {why}"
+                "problems are posted to {name} on every run, because whizbang can't record what it sent: {why}"
             ));
             alert.notes.push(format!(
                 "This is posted on every run, because whizbang can't record that it was sent: {why}"

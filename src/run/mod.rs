@@ -206,7 +206,7 @@ fn welcome(error: Error, target: &ConnectTarget) -> Error {
         return error;
     }
     Error::new(ExitStatus::Unavailable, "no database specified")
-        .hint(format!("in the folder of your .NET service, run {} to set up a profile", command!("connect")))
+        .hint(format!("from your .NET service's directory, run {} to set up a profile", command!("connect")))
         .hint(format!(
             "or use `{} --database-url postgres://USER@HOST/DATABASE`, or set WHIZBANG_DATABASE_URL",
             program()

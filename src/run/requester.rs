@@ -58,7 +58,7 @@ pub(super) fn requested(mut parts: CommandParts) -> Result<CommandParts> {
         Some(if parts.path == "reconcile" { "reconcile --apply" } else { parts.path.as_str() })
     };
     if let Some(what) = direct {
-        return Err(Error::new(ExitStatus::Forbidden, format!("`{what}` can't be requested from a runner"))
+        return Err(Error::new(ExitStatus::Forbidden, format!("`{what}` can't be sent to a runner"))
             .hint("use a role with direct access"));
     }
     parts.options.retain(|option| !LOCAL_FLAGS.contains(&option.as_str()));

@@ -73,7 +73,7 @@ async fn serve(
     context: &mut Context<'_>,
     threads: &mut Threads,
 ) -> Result<()> {
-    context.settings.sagas.known("which sagas and repairs the runner knows")?;
+    context.settings.sagas.known("which sagas and repairs the runner supports")?;
     let found = context.store.read(async |tx| Ok(tx.capabilities().clone())).await?;
     let runner = Runner {
         id,

@@ -11,7 +11,7 @@ pub(super) fn refuse(lookup: &Lookup<'_>) -> Result<()> {
         return Ok(());
     };
     let mut error = Error::config(format!(
-        "channel_binding from {} is not supported with this value; allowed values: disable, prefer",
+        "channel_binding from {} has an unsupported value; allowed values: disable, prefer",
         given.origin
     ));
     let in_variable = lookup.string_with("channel_binding").is_none();

@@ -45,7 +45,7 @@ impl SecretCommand {
     pub(super) fn output(&self) -> Result<Secret> {
         // The command might prompt, and the user has only pressed Tab.
         if self.env.var(ASKS_FOR_COMPLETIONS).is_some() {
-            return Err(Error::config(format!("{} is not run for completions", self.key)));
+            return Err(Error::config(format!("{} is not run during shell completion", self.key)));
         }
         if !self.env.has_terminal() {
             return self.output_within(LIMIT);

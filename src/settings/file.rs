@@ -111,7 +111,7 @@ pub(super) fn duration<'de, D: Deserializer<'de>>(
 ) -> std::result::Result<Option<Duration>, D::Error> {
     let text = String::deserialize(deserializer)?;
     let duration = humantime::parse_duration(&text).map_err(|cause| {
-        serde::de::Error::custom(format!("not a duration ({cause}), use a value such as 30s or 2m"))
+        serde::de::Error::custom(format!("invalid duration ({cause}); use a value such as 30s or 2m"))
     })?;
     if duration.is_zero() {
         return Err(serde::de::Error::custom("zero is not allowed because it would mean no limit"));

@@ -65,7 +65,7 @@ pub(super) fn problems(sections: &[Spanned<DeValue<'_>>], faults: &mut Vec<Fault
             match keys.get(required).map(Spanned::get_ref) {
                 None => faults.push(Fault::new(at, format!("an invariant has no {required}"))),
                 Some(DeValue::String(text)) if text.trim().is_empty() => {
-                    faults.push(Fault::new(at, format!("the {required} of an invariant is empty")));
+                    faults.push(Fault::new(at, format!("an invariant's {required} is empty")));
                 }
                 Some(_) => {}
             }

@@ -68,7 +68,7 @@ impl<'a> Lookup<'a> {
                 Treatment::Only { allowed, .. } if allowed.contains(&given.value.as_str()) => {}
                 Treatment::Only { allowed, hint } => problems.push(
                     Error::config(format!(
-                        "{} from {origin} is not supported with this value; allowed values: {}",
+                        "{} from {origin} has an unsupported value; allowed values: {}",
                         parameter.name,
                         allowed.join(", ")
                     ))

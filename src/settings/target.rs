@@ -265,7 +265,7 @@ fn schemas(search_path: &str) -> Vec<String> {
 fn mixed_origins_note(server: &Server) -> Option<String> {
     let address = server.address.as_ref().filter(|address| address.origin != server.host.origin)?;
     let (host, at, origin) = (&server.host, address.value, &address.origin);
-    Some(format!("host {} from {} is reached at {at}, which came from {origin}", host.value, host.origin))
+    Some(format!("host {} from {} uses address {at} from {origin}", host.value, host.origin))
 }
 
 fn user(lookup: &Lookup<'_>, env: &Env) -> Result<Sourced<String>> {

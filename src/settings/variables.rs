@@ -28,7 +28,7 @@ pub const VARIABLES: &[Variable] = &[
     variable("WHIZBANG_CONFIG", "Path to the configuration file"),
     variable("WHIZBANG_SCHEMA", "Schema of the service"),
     variable("WHIZBANG_PARTIAL_VIEW", "Set to 1 for --partial-view"),
-    variable("WHIZBANG_LIBRARY_SAGAS", "Set to 0 to stop looking for the sagas of Whizbang.Sagas"),
+    variable("WHIZBANG_LIBRARY_SAGAS", "Set to 0 to disable detection of Whizbang.Sagas sagas"),
     variable("WHIZBANG_ACTOR", "Name to record in the audit log, alongside the OS user"),
     variable("WHIZBANG_REASON", "Default for --reason"),
     variable("WHIZBANG_TICKET", "Default for --ticket"),

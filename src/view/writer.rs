@@ -132,7 +132,7 @@ impl<'a> Writer<'a> {
             Format::Table | Format::Markdown
                 if self.written == 0 && summary.get("left_out").is_some_and(|parts| parts[0].is_string()) =>
             {
-                writeln!(self.out, "Nothing found in the part that was read.")?;
+                writeln!(self.out, "Nothing found in the rows that were read.")?;
             }
             Format::Table | Format::Markdown if self.written == 0 && summary.contains_key("partial_view") => {
                 writeln!(self.out, "Nothing found in the rows that this role can see.")?;

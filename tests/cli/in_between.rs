@@ -55,6 +55,7 @@ const TABLES: [(&str, &str); 12] = [
 const NO_LOOK: &[&str] = &[
     "runbook",
     "runner",
+    "connect",
     "undo",
     "promote",
     "park",

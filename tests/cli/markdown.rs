@@ -79,11 +79,14 @@ fn dead_letters_can_be_tried_on_staging() {
     let [export, import, replay] = commands[..] else { panic!("{commands:?}") };
     run(&production, export).wait().expect_status(0);
     run(&staging, import).wait().expect_status(0);
-    let mut replay = run(&staging, replay);
-    while replay.is_running() {
-        staging.run(&["demo", "work"]).expect_status(0);
-    }
-    let output = replay.wait().expect_status(3);
+    let try_build = |line: &str| {
+        let mut replay = run(&staging, line);
+        while replay.is_running() {
+            staging.run(&["demo", "work"]).expect_status(0);
+        }
+        replay.wait()
+    };
+    let output = try_build(replay).expect_status(3);
     let verdict = regex_lite::Regex::new(r"\n[1-9]\d* of 2\d handled, \d+ failed again\n").unwrap();
     assert!(
         verdict.is_match(&output.stderr) && !output.stderr.contains("held by an operator"),
@@ -91,4 +94,11 @@ fn dead_letters_can_be_tried_on_staging() {
         output.stderr
     );
     assert!(output.stdout.contains("JsonException"), "{}", output.stdout);
+
+    // Those that failed again stay in their queue until they run out of attempts.
+    let promote =
+        ["promote", "--error-contains", "JsonException", "--max-items", "100", "--reason", "r", "--yes"];
+    staging.command(&["--profile", "demo"]).args(promote).run().expect_status(0);
+    let second = try_build(&replay.replace("@letters.ndjson", "--again --since 1m"));
+    assert!(second.stdout.contains("JsonException") && second.stderr.contains("failed again"), "{second:#?}");
 }

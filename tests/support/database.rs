@@ -135,7 +135,7 @@ impl TestDatabase {
         operator::psql(&self.cluster, &self.name, script)
     }
 
-    /// A connection of its own, with the schema of the service in its search_path.
+    /// A connection of its own, with the service's schema in its search_path.
     pub async fn connect(&self) -> PgConnection {
         let mut connection = connect(&self.url()).await;
         connection.execute(sqlx::AssertSqlSafe(format!("SET search_path = {SCHEMA}, public"))).await.unwrap();

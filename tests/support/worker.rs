@@ -99,7 +99,7 @@ impl Worker {
         ran
     }
 
-    /// Whether the service would move the row to the dead letters without running it.
+    /// Whether the service would dead-letter the row without running it.
     pub async fn past_cap(&mut self, table: WorkTable, id: Uuid) -> bool {
         self.0.past_cap(known(table), &[id]).await.unwrap() == [id]
     }

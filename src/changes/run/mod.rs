@@ -218,7 +218,7 @@ impl<'a> Change<'a> {
             check_count(count, self.flags.expect, self.bulk.max_items, self.count_is_optional)?;
         }
         if count == 0 && matches!(self.chosen.members, Members::Tails(..)) {
-            return Err(Error::conflict("none of the ids matches a waiting row"));
+            return Err(Error::conflict("no waiting rows match these ids"));
         }
         Ok(count)
     }

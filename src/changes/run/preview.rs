@@ -59,9 +59,9 @@ impl Change<'_> {
             self.print_requirements(context, &assessment, awaits || trial.needs_approver, &trial);
         }
         if context.is_requester() {
-            context
-                .console
-                .note("Requesters get no trial run. The runner decides whether the change needs approval.");
+            context.console.note(
+                "Requesters can't do a trial run. The runner decides whether the change needs approval.",
+            );
         }
         Ok(conclusion)
     }

@@ -53,7 +53,7 @@ impl Change<'_> {
             return conclusion;
         }
         context.console.note(&format!(
-            "left out {} that the preview showed as skipped",
+            "excluded {} marked as skipped in the preview",
             counted(left_out, "item", "items")
         ));
         match (conclusion.status, conclusion.made) {

@@ -28,7 +28,7 @@ impl Verb for Erasing {
         tx.capabilities().require_erasure()?;
         let purged = erasure::leftovers(tx, Some(ids)).await?;
         let mut warnings = vec![
-            "this can't be undone and keeps no copy, but ids, reasons and command lines stay in the audit log".to_owned(),
+            "this can't be undone and no copy is kept; ids, reasons and command lines remain in the audit log".to_owned(),
         ];
         if tx.capabilities().dead_letters_left_in_public {
             warnings.push("old copies of dead letters in public.wh_dead_letters are not deleted".to_owned());

@@ -129,7 +129,7 @@ fn runs_from(letter: &DeadLetter, other: &Candidate) -> Option<Objection> {
     match rivalry(letter, other)? {
         Rivalry::Unrecovered => {
             let message = format!(
-                "the message has another dead letter, {id} ({}), and would run twice; give one of them up first",
+                "the message has another dead letter, {id} ({}), and would run twice; give up on one of them first",
                 other.letter.recovery_status
             );
             Some(Objection::new("other-incarnation", message))
@@ -156,8 +156,9 @@ fn newer_in_batch(
     };
     let ours = owners.values().filter(|other| other.owner != Owner::Foreign);
     let newer = ours.map(|other| &*other.letter).find(is_newer)?.dead_letter_id;
-    let message =
-        format!("this change includes a newer dead letter of the message, {newer}, so it would run twice");
+    let message = format!(
+        "this change includes a newer dead letter ({newer}) for the same message, which would run twice"
+    );
     Some(Objection::new("other-incarnation", message))
 }
 
@@ -198,7 +199,7 @@ pub async fn check_deletion(tx: &mut ReadTx<'_>, planned: &mut [Planned<Resolved
         });
         item.objections.extend(needed.map(|other| {
             let message = format!(
-                "it shows that the message ran, which another dead letter ({}) still depends on; \
+                "another dead letter ({}) relies on it as proof that the message ran; \
                  delete that one first",
                 other.letter.dead_letter_id
             );
@@ -259,7 +260,7 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Ve
         PolicyStep::End { policy } if by_service && policy.max_attempts == 0 => {}
         PolicyStep::End { .. } if by_service => {
             let retry = command!("dlq retry-by-service {id}");
-            sentences.push(format!("{retry} resets its retries, if its error allows any"));
+            sentences.push(format!("{retry} resets its retry count if its error is retryable"));
         }
         PolicyStep::End { .. } => sentences.push(format!("{} replays it anyway", command!("replay {id}"))),
         PolicyStep::Recover { .. } => {
@@ -281,7 +282,7 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Ve
     }
     if rules.follows_message && found.parked {
         sentences.push(format!(
-            "it was parked and will be requeued as parked; it and the messages behind it will wait \
+            "it will still be parked when it is requeued, and will block the messages behind it \
              until you run {}",
             command!("unpark {}", letter.source_id)
         ));

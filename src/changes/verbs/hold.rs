@@ -77,7 +77,7 @@ impl Verb for Holding {
             .to_owned();
             if self.options.until_deploy && stays_held {
                 item.warnings.push(
-                    "deploys of this service don't release held dead letters; it stays held until an \
+                    "this service doesn't release held dead letters on deploy, so it stays held until an \
                      operator or one of the service's canary campaigns releases it"
                         .to_owned(),
                 );

@@ -201,9 +201,8 @@ impl Verb for Importing {
             }
             Outcome {
                 code: Some("already-there".to_owned()),
-                message:
-                    "someone else added it in the meantime, or the broker message already has a dead letter"
-                        .to_owned(),
+                message: "another session added it first, or the broker message already has a dead letter"
+                    .to_owned(),
                 ..moved(item)
             }
         };

@@ -161,7 +161,7 @@ async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
             quoted(&tx.capabilities().service)
         ),
     };
-    Ok(Error::usage("can't determine the service's generation, because no dead letter shows it yet")
+    Ok(Error::usage("can't determine the service's generation because no dead letter records it yet")
         .hint(hint))
 }
 
@@ -290,16 +290,17 @@ impl Verb for Promoting {
             }
             if item.objections.iter().any(|objection| objection.code == "leased") {
                 item.warnings
-                    .push("it may still be handled, in which case a replay would run it twice".to_owned());
+                    .push("an instance may still process it, so a replay could run it twice".to_owned());
             }
             if self.options.fate == Fate::Service {
                 item.objections.extend(work::at_most_once(row));
             }
             if recovery.follows_message && self.options.fate == Fate::Service {
                 let parked = row.scheduled_for == Some(Instant::Infinity);
-                item.warnings.extend(
-                    parked.then(|| "it is parked, and the service will requeue it as parked".to_owned()),
-                );
+                item.warnings
+                    .extend(parked.then(|| {
+                        "it is parked and will stay parked when the service requeues it".to_owned()
+                    }));
             } else {
                 item.warnings.extend(lost_delay_warning(row, tx.now()));
             }

@@ -61,11 +61,14 @@ impl Verb for Purging {
             let Some(found) = &item.facts else { continue };
             let letter = &found.letter;
             if events.get(&letter.dead_letter_id).is_some_and(|event| progress.is_partial(*event)) {
-                let lost = "its collective event was partly applied, and the service deletes that progress along with it";
+                let lost = "its collective event was partially applied, and the service will also delete that progress";
                 item.warnings.push(format!("{lost}; `dlq restore` restores both"));
             }
             if unrecovered(letter) && letter.recovery_status != RecoveryStatus::GIVEN_UP {
-                let message = format!("it is {}, not recovered or given up", letter.recovery_status);
+                let message = format!(
+                    "it is {}; only recovered or given-up dead letters can be purged",
+                    letter.recovery_status
+                );
                 item.objections.push(Objection::new("unfinished", message));
             }
             item.effect = format!("deleted ({})", letter.recovery_status);

@@ -57,7 +57,7 @@ impl Resolving {
             "resolved" => objections.push(Objection::new("resolved", "it is already resolved")),
             _ => objections.push(Objection::new(
                 "closed",
-                "it is already closed, because the last check no longer found it",
+                "it is already closed because the latest check didn't find it",
             )),
         }
         let mut warnings = Vec::new();

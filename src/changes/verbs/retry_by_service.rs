@@ -58,7 +58,7 @@ impl Verb for Retrying {
             item.effect = match at {
                 None if policy(reason).max_attempts == 0 => {
                     format!(
-                        "due now, but the service will give it up again because it never recovers \
+                        "due now, but the service will give up on it again because it never recovers \
                          messages that failed with {reason}"
                     )
                 }

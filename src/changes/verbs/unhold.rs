@@ -65,7 +65,7 @@ impl Verb for Unholding {
                 matches!(next_step(letter.failure_reason, letter.recovery_attempts), PolicyStep::End { .. });
             item.effect = match next_at {
                 None if ends => {
-                    "no longer held, but it has no retries left; the service will give it up at its next scan"
+                    "no longer held, but it has no retries left; the service will give up on it at the next scan"
                         .to_owned()
                 }
                 None => "due now; the service will recover it at its next scan, within 10 minutes".to_owned(),

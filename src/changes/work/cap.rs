@@ -65,7 +65,7 @@ pub fn fate_while_parked(row: &WorkRow, schema: &Capabilities) -> Option<String>
     let is_exhausted = row.table == WorkTable::Inbox && row.attempts > DEFAULT_MAX_ATTEMPTS;
     (is_exhausted && schema.function("wh_drop_exhausted_inbox_rows")).then(|| {
         format!(
-            "it has {} attempts, so the service's maintenance would dead-letter it even while parked, and recovery would run it",
+            "after {} attempts, the service's maintenance would dead-letter it even while parked; recovery would then run it",
             row.attempts
         )
     })

@@ -76,10 +76,10 @@ impl Lines {
         }
         let stream = match row.table {
             WorkTable::Inbox => {
-                return Some("an inbox row doesn't block its stream, which continues without it".to_owned());
+                return Some("inbox rows don't block streams, so the stream continues without it".to_owned());
             }
             WorkTable::Outbox => "its stream",
-            WorkTable::Perspective => "this projection of its stream",
+            WorkTable::Perspective => "its stream in this projection",
         };
         match self.of(row, &BTreeSet::new()) {
             Some(RowsBehind { rows: 0, .. }) => None,
@@ -98,9 +98,9 @@ impl Lines {
             return "nothing is waiting behind it".to_owned();
         }
         match self.of(row, away) {
-            None => "unblocks any rows waiting only for it (rows were not counted)".to_owned(),
+            None => "unblocks any rows that only it was blocking (not counted)".to_owned(),
             Some(RowsBehind { rows: 0, .. }) => "nothing is waiting behind it".to_owned(),
-            Some(RowsBehind { blocks: false, .. }) => "it blocks none of the rows behind it".to_owned(),
+            Some(RowsBehind { blocks: false, .. }) => "it isn't blocking the rows behind it".to_owned(),
             Some(RowsBehind { rows, freed, .. }) if rows == freed => {
                 format!("unblocks the {} behind it", count(freed))
             }

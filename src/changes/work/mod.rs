@@ -56,7 +56,7 @@ overrides! {
 // Flags of every verb on work rows.
 #[derive(Args, Clone, Debug, Default)]
 pub struct Guards {
-    /// The table, for an id that is in two of them: `--table` of the selection, or where the rows of a chunk are
+    /// The table to use if an id is in two tables: the selection's `--table`, or the table that holds a chunk's rows
     #[arg(skip)]
     table: Cell<Option<WorkTable>>,
     #[command(flatten)]
@@ -418,8 +418,8 @@ pub fn with_notified(effect: &str, notified: Option<&Notified>) -> String {
 pub fn claim_warning(row: &WorkRow, capabilities: &Capabilities) -> Option<String> {
     match row.table {
         WorkTable::Inbox if row.stream_id.is_none() && capabilities.split_inbox() => Some(
-            "it has no stream, so it won't be claimed while another instance owns any stream; if that \
-             continues, it will be deleted"
+            "it has no stream, so it won't be claimed while another instance owns any stream, and will be \
+             deleted if it stays unclaimed"
                 .to_owned(),
         ),
         WorkTable::Perspective

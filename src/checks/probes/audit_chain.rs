@@ -39,7 +39,7 @@ async fn run(tx: &mut ReadTx<'_>, _: &mut ServiceCache) -> Result<Reading> {
             return Ok(broken(format!("entry {} doesn't match the data it records", found.sequence)));
         }
         Some(None) => "intact and match the data they record",
-        None => "intact, but there was no time to compare them with the data they record",
+        None => "intact, but were not compared with the data they record before the timeout",
     };
     let message = format!("entries {} to {end} of {end} are {compared}", before + 1);
     Ok(Reading::new([Value::Known(0.0)], message, VERIFY))

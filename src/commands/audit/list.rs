@@ -59,7 +59,7 @@ struct FilterFlags {
     /// Changes in this state
     #[arg(long = "state", value_name = "STATE", value_parser = ["awaiting-approval", "planned", "running", "settled", "refused", "failed", "cancelled"])]
     states: Vec<String>,
-    /// Include unattended runs that changed nothing, which tables otherwise leave out
+    /// Include unattended runs that changed nothing (hidden in table output)
     #[arg(long)]
     all: bool,
 }
@@ -271,7 +271,7 @@ pub static KIND: Kind<InService<OperationLine>> = Kind {
             .shows(|line| line.operation.started_at.into()),
         Column::new("actor", "who ran the operation")
             .shows(|line| line.operation.actor.clone().into()),
-        Column::new("role", "the database role, if the actor has another name").drawn()
+        Column::new("role", "the database role, if different from the actor").drawn()
             .shows(|line| other_role(&line.operation).into()),
         Column::new("action", "the action performed")
             .shows(|line| line.operation.action.clone().into()),

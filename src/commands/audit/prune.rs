@@ -37,7 +37,7 @@ const PARTS: usize = 100;
         unfinished undo or restore."
 )]
 pub struct Prune {
-    /// Delete saved rows of changes that finished more than this long ago [default: `items` under [retention] in the
+    /// Delete saved rows for finished changes older than this [default: `items` under [retention] in the
     /// configuration file]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     older_than: Option<Duration>,

@@ -52,7 +52,7 @@ pub(super) async fn work(
     let mut interrupt = signal(SignalKind::interrupt()).context("could not install the Ctrl-C handler")?;
     let (until, end) = match time {
         Some(time) => (Until::Over(time), format!("for {}", exact(time))),
-        None => (Until::Idle(TIME_LIMIT), "until no more can run".to_owned()),
+        None => (Until::Idle(TIME_LIMIT), "until none are ready to run".to_owned()),
     };
     console.note(&format!("Processing messages {end}. Press Ctrl-C to stop early."));
     let interrupted = Flag::new(false);

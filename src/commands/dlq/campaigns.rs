@@ -49,7 +49,7 @@ impl Campaigns {
             ));
         }
         if empty {
-            context.console.note("the service has no campaigns and no dead letters held for one");
+            context.console.note("the service has no campaigns, and no dead letters are waiting for one");
         }
         if held {
             let release = command!("dlq release-cohort FINGERPRINT");
@@ -84,7 +84,7 @@ pub static KIND: Kind<InService<Cohort>> = Kind {
         .shows(|cohort| cohort.campaign.as_ref().map(|campaign| campaign.verdict.name()).into()),
         Column::new(
             "held",
-            "number of dead letters with this error that the service still holds and that have no operator decision",
+            "number of dead letters the service still holds for this error, excluding those with an operator decision",
         )
         .right()
         .shows(|cohort| cohort.held.into()),

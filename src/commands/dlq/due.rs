@@ -231,7 +231,7 @@ pub static KIND: Kind<InService<DueLetter>> = Kind {
             "what the recovery policy will do: recover, hold, give-up or nothing; unknown if the source table is not recognized",
         )
         .shows(|due| step_name(due).into()),
-        Column::new("attempt", "number of the next recovery attempt, and the maximum")
+        Column::new("attempt", "next recovery attempt number and the maximum allowed")
             .shows(|due| step(&due.letter, due.next).and_then(attempt_of).into()),
         Column::new("failure_reason", "why the message was dead-lettered")
             .shows(|due| due.letter.failure_reason.to_string().into()),

@@ -36,7 +36,7 @@ pub struct List {
     sort: TimeOrder,
     #[command(flatten)]
     page: PageFlags,
-    /// Exit with 12 if a dead letter is not yet listed in FILE, and add it, so that a cron job alerts only once for
+    /// Record new dead letters in FILE and exit with 12 if there are any, so a cron job alerts only once for
     /// each
     #[arg(long, value_name = "FILE", help_heading = "Page", conflicts_with = "fail_if_found")]
     fail_if_new: Option<PathBuf>,

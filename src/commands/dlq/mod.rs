@@ -68,7 +68,7 @@ pub enum Command {
     Note(note::Note),
     /// Trigger the recovery that the service runs after a deploy
     Sweep(sweep::Sweep),
-    /// Have the service requeue all it holds for one error
+    /// Release dead letters the service holds for an error
     ReleaseCohort(release_cohort::ReleaseCohort),
     /// Delete old dead letters that were recovered or given up
     Purge(purge::Purge),

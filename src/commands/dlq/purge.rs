@@ -38,7 +38,7 @@ impl Purge {
     pub async fn run(self, context: &mut Context<'_>) -> Result<Conclusion> {
         if !self.filter.given().contains_key("older-than") {
             return Err(Error::usage("purge requires --older-than because it only deletes old dead letters").hint(
-                "for example, `--older-than 90d` selects those dead-lettered (and recovered, if applicable) more than 90 days ago",
+                "for example, `--older-than 90d` selects messages that were dead-lettered (and recovered, if applicable) over 90 days ago",
             ));
         }
         let selection = json!({"filter": self.filter.recorded(&context.settings), "finished": true});

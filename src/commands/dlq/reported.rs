@@ -53,7 +53,7 @@ fn file_error(what: &str, file: &Path, cause: impl Into<anyhow::Error>) -> Error
         format!("could not {what} {}, which tracks the dead letters already reported", file.display());
     Error::new(ExitStatus::Failed, message)
         .because(cause)
-        .hint("give --fail-if-new a dedicated file in a writable directory")
+        .hint("use a dedicated file in a writable directory for --fail-if-new")
 }
 
 #[cfg(test)]

@@ -87,6 +87,6 @@ pub static KIND: Kind<Finding> = Kind {
         ("ok", "number of checks that passed"),
         ("note", "number of informational findings"),
         ("warning", "number of findings worth investigating"),
-        ("problem", "number of findings that stop something from working"),
+        ("problem", "number of findings that cause failures"),
     ],
 };

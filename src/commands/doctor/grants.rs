@@ -32,7 +32,7 @@ pub async fn check(tx: &mut ReadTx<'_>, configured: &[ConfiguredSql<'_>]) -> Res
         );
     }
     if !purposes.contains(&Purpose::Acting) && purposes.contains(&Purpose::Requesting) {
-        findings.push(Finding::ok(CHECK, "this role can't write; it asks a runner to make its changes"));
+        findings.push(Finding::ok(CHECK, "this role has no write access and submits changes to a runner"));
     } else if !purposes.contains(&Purpose::Acting) && !other.is_empty() {
         let grants = command!("migrate grants --role NAME");
         let text = format!("this role can't change messages; run {grants} to print the required grants");

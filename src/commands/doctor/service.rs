@@ -212,7 +212,7 @@ fn live(instances: &[InstanceFacts], standby: bool) -> Finding {
     }
     Finding::new(Status::Warning, "instances", format!("{text}; no instance is processing waiting messages"))
         .remedy(
-            "start the service; if it is already running, check its logs for why heartbeats aren't arriving",
+            "start the service; if it is already running, check its logs to see why heartbeats are missing",
         )
 }
 

@@ -19,13 +19,13 @@ pub async fn row_security(tx: &mut ReadTx<'_>) -> Result<Vec<Finding>> {
     if tables.is_empty() {
         return Ok(Vec::new());
     }
-    let text = format!("row-level security limits what this role sees of {}", tables.join(", "));
+    let text = format!("row-level security limits what this role can see in {}", tables.join(", "));
     if tx.capabilities().partial_view {
         return Ok(vec![Finding::new(Status::Note, "row-security", text)]);
     }
     Ok(vec![
         Finding::new(Status::Problem, "row-security", text)
-            .remedy("use a role with BYPASSRLS, or the owner of the tables")
+            .remedy("connect as the table owner or a role with BYPASSRLS")
             .remedy(
                 "if this role is meant to see only some rows, use `--partial-view` or `partial_view = true`",
             ),
@@ -38,9 +38,11 @@ pub async fn encoding(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Vec<Findin
     }
     let text = "the database's encoding is SQL_ASCII, which accepts invalid text";
     Ok(vec![match visibility::invalid_text(tx, limit).await? {
-        None => {
-            Finding::new(Status::Note, "encoding", format!("{text}; the rows could not be searched for it"))
-        }
+        None => Finding::new(
+            Status::Note,
+            "encoding",
+            format!("{text}; could not check the rows for invalid text"),
+        ),
         Some(rows) if rows.is_empty() => Finding::new(Status::Note, "encoding", text),
         Some(rows) => Finding::new(Status::Warning, "encoding", format!("{text}, as in {}", rows.join(", ")))
             .remedy("correct the text of these rows before you export or change them"),

@@ -36,7 +36,7 @@ pub struct Find {
     /// Order number, tenant, any ID or part of an error (case-insensitive); a message must contain all the words
     #[arg(value_name = "TEXT", required_unless_present = "tenant")]
     text: Vec<String>,
-    /// Only messages of this tenant
+    /// Only this tenant's messages
     #[arg(long, value_name = "NAME")]
     tenant: Option<String>,
     /// Stop searching after this long and report what was not searched
@@ -347,7 +347,7 @@ pub static KIND: Kind<InService<SearchLine>> = Kind {
             .shows(|line| line.group.hits().iter().map(|hit| hit.at).max().into()),
         Column::new("standing", "status of the matches, with counts if they differ").wide()
             .shows(|line| line.group.standing().into()),
-        Column::new("id", "ID of the first match, ordered by failed first, then newest").wide()
+        Column::new("id", "ID of the first match (failed messages first, then newest)").wide()
             .shows(|line| line.group.first_id().into()),
         Column::new("ids", "IDs of all matches").wide().shows(|line| line.group.ids().into()),
         Column::new("message_type", "message type of the first match, or the perspective name for a projection").wide()

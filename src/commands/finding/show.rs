@@ -87,7 +87,7 @@ fn next(finding: &Finding) -> Option<String> {
             ("repair its saga", command!("reconcile {saga} --apply"))
         }
         _ => (
-            "fix it manually, then record that",
+            "fix it manually, then resolve it",
             command!("finding resolve {} --evidence '..'", finding.finding_id),
         ),
     };

@@ -238,7 +238,7 @@ fn first_trouble(rows: &Evidence, message: Uuid) -> Option<Trouble> {
 fn print_search_notes(fleet: &mut Fleet<'_>, correlation: Option<&Correlation>, left_out: &[String]) {
     fleet.console.note(&match correlation {
         Some(correlation) => format!(
-            "followed {} {} across ids created within a day of the message",
+            "followed {} {}, searching ids created within a day of the message",
             correlation.name(),
             correlation.id
         ),
@@ -323,7 +323,7 @@ pub static KIND: Kind<Step> = Kind {
         ("correlation", "its correlation id or trace id; null if none was found"),
         ("followed_by", "correlation id, trace id or message id"),
         ("left_out", "descriptions of incomplete searches and unreadable rows"),
-        ("command", "the command that shows the problem in detail, or the message if there is no problem"),
+        ("command", "command to inspect the problem, or to inspect the message if there is no problem"),
         crate::fleet::SUMMARY,
     ],
 };

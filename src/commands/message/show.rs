@@ -187,7 +187,7 @@ pub async fn of_operation(context: &mut Context<'_>, id: Uuid) -> Result<Vec<Uui
     if messages.len() > OF_OPERATION {
         messages.truncate(OF_OPERATION);
         context.console.warn(&format!(
-            "showing only {OF_OPERATION} of the operation's messages; for a report on all that it changed, run {} | {}",
+            "showing only {OF_OPERATION} of the operation's messages; to report on every message it changed, run {} | {}",
             command!("audit show {id} --message-ids").line(),
             command!("message report -").line()
         ));

@@ -8,7 +8,7 @@ use crate::store::record::migrate;
 
 #[derive(Args, Clone, Debug)]
 pub struct Plan {
-    /// Include a Whizbang schema for a database without a service; one created by an earlier version keeps its data
+    /// Include a Whizbang schema for a database without a service. Upgrading an older schema keeps its data
     #[arg(long)]
     stand_alone: bool,
 }

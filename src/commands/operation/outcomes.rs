@@ -145,7 +145,7 @@ pub static KIND: Kind<Group> = Kind {
             .shows(|group| group.first.message_id.into()),
         Column::new("dead_letter_id", "its newest dead letter since the operation").spare()
             .shows(|group| group.first.dead_letter_id.into()),
-        Column::new("incarnations", "the most dead letters that any of these messages has had since the operation").wide().right()
+        Column::new("incarnations", "highest number of dead letters for any one message since the operation").wide().right()
             .shows(|group| group.incarnations.into()),
     ],
     id: "message_id",

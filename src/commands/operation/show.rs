@@ -103,7 +103,7 @@ pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) 
     }
     if found.action() == Some(Action::Runbook) && found.state == "running" {
         return Err(Error::conflict(
-            "this runbook is still running or was stopped, and can only be resumed by running it again",
+            "this runbook is still running or was stopped; the only way to resume it is to rerun it",
         )
         .hint(format!(
             "run {} again; it won't start while another run is in progress",

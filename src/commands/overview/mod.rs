@@ -131,7 +131,7 @@ impl TableRow {
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective")
         .shows(|row| row.table.name().into()),
-    Column::new("waiting", "unprocessed rows whose own state allows them to be claimed").right()
+    Column::new("waiting", "unprocessed rows that are claimable, based on row state alone").right()
         .shows(|row| row.count(WorkState::Waiting).into()),
     Column::new("leased", "rows leased by an instance").right()
         .shows(|row| row.count(WorkState::Leased).into()),

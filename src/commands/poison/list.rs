@@ -291,7 +291,7 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
             .shows(|row| row.work.message_id.into()),
         Column::new("table", "outbox, inbox or perspective").spare()
             .shows(|row| row.work.table.name().into()),
-        Column::new("message_type", "message type; the perspective of a perspective event").type_name()
+        Column::new("message_type", "message type, or the perspective name for a perspective event").type_name()
             .shows(|row| row.work.message_type.as_deref().or(row.work.perspective_name.as_deref()).into()),
         Column::new("tries", "the count used for sorting and dead-lettering: attempts, or failures for a projection")
             .right()
@@ -326,7 +326,7 @@ pub static KIND: Kind<InService<Candidate>> = Kind {
             .shows(|row| row.work.destination.clone().into()),
         Column::new("handler_name", "the handler of an inbox row").wide()
             .shows(|row| row.work.handler_name.clone().into()),
-        Column::new("perspective_name", "the perspective of a perspective event").wide()
+        Column::new("perspective_name", "perspective name, for perspective events").wide()
             .shows(|row| row.work.perspective_name.clone().into()),
         Column::new("instance_id", "the instance that holds or last held the lease").wide()
             .shows(|row| row.work.instance_id.into()),

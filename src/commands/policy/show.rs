@@ -19,7 +19,7 @@ impl Show {
             "All matching rules apply. Completing a saga or resolving a finding with money at risk always needs approval.",
         );
         context.console.note(
-            "A rule for `look` doesn't require approval. It logs payload views above the limit in the audit log.",
+            "A rule for `look` doesn't require approval. It records payload views over the limit in the audit log.",
         );
         context.next_step("list pending approvals", &command!("operation list"));
         context.next_step("change a rule", &command!("policy set replay --over 1000"));

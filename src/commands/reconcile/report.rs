@@ -138,7 +138,7 @@ pub static KIND: Kind<Case> = Kind {
     version: 1,
     doc: "One saga with a problem, and the proposed repair",
     columns: &[
-        Column::new("saga_id", "the id of the saga").whole().shows(|case| case.saga_id.clone().into()),
+        Column::new("saga_id", "saga id").whole().shows(|case| case.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service; null if the saga was not found").spare_last()
             .shows(|case| case.saga.as_ref().and_then(|saga| saga.state.clone()).into()),
         Column::new(

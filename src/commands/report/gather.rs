@@ -260,7 +260,7 @@ impl Reader<'_> {
             let all = command!("audit list --since {}", self.window.since).of(self.service);
             self.left_out(
                 Part::Changes,
-                format!("Showing {CHANGES} changes, the latest of each actor. Run {all} to list them all."),
+                format!("Showing {CHANGES} changes (each actor's most recent). Run {all} to list them all."),
             );
         }
         operations.sort_by_key(|operation| (operation.started_at, operation.operation_id));

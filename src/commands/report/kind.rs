@@ -47,9 +47,9 @@ fn timeline(incident: &Incident) -> Rows {
 }
 
 const TIMELINE: &[Field<Period>] = &[
-    Column::new("from", "start of the period; null in the row for all earlier times")
+    Column::new("from", "start of the period; null for the open-ended first period")
         .shows(|row| row.from.into()),
-    Column::new("until", "end of the period; null in the row for all later times").shows(|row| row.until.into()),
+    Column::new("until", "end of the period; null for the open-ended last period").shows(|row| row.until.into()),
     Column::new("recovered", "dead letters from this period that were recovered, excluding those that maintenance closed without running them")
         .shows(|row| row.recovered.into()),
     Column::new("not_recovered", "all other dead letters from this period")
@@ -58,7 +58,7 @@ const TIMELINE: &[Field<Period>] = &[
         .shows(|row| row.stuck_streams.into()),
     Column::new("outbox", "outbox rows stored in this period that are still unprocessed")
         .shows(|row| row.outbox.into()),
-    Column::new("inbox", "the same for the inbox").shows(|row| row.inbox.into()),
+    Column::new("inbox", "inbox rows stored in this period that are still unprocessed").shows(|row| row.inbox.into()),
     Column::new("perspective", "the same for projections").shows(|row| row.perspective.into()),
 ];
 
@@ -121,7 +121,7 @@ const NEEDS: &[Field<Task>] = &[
 const ON_HOLD: &[Field<Hold>] = &[
     Column::new("what", "what is on hold").shows(|row| row.what.clone().into()),
     Column::new("actor", "who put it on hold; null if unknown").shows(|row| row.actor.clone().into()),
-    Column::new("since", "when they did; null if unknown").shows(|row| row.since.into()),
+    Column::new("since", "when it was put on hold; null if unknown").shows(|row| row.since.into()),
     Column::new("reason", "their reason").shows(|row| row.reason.clone().into()),
     Column::new("command", "the command that shows it").shows(|row| row.command.clone().into()),
 ];
@@ -141,7 +141,7 @@ pub static KIND: Kind<Incident> = Kind {
     version: 1,
     doc: "What happened in one service during a period; unknown parts are null",
     columns: &[
-        Column::new("service", "the schema of the service").shows(|row| row.service.clone().into()),
+        Column::new("service", "the service's schema").shows(|row| row.service.clone().into()),
         Column::new("database", "its database").shows(|row| row.database.clone().into()),
         Column::new("since", "start of the report period (inclusive)").shows(|row| row.window.since.into()),
         Column::new("until", "end of the report period (exclusive)").shows(|row| row.window.until.into()),
@@ -176,7 +176,7 @@ pub static KIND: Kind<Incident> = Kind {
             .shows(|row| row.customers.as_ref().map(|customers| Rows::of(AFFECTED, &customers.rows)).into()),
         Column::nested("money", "the totals that could be read; left_out lists the others", &MONEY)
             .shows(|row| Rows::of(MONEY, &row.money).into()),
-        Column::nested("changes", "up to 200 changes from this period, the latest of each actor; excludes unattended runs that changed nothing", &CHANGES)
+        Column::nested("changes", "up to 200 changes from this period (each actor's most recent); excludes unattended runs that changed nothing", &CHANGES)
             .shows(|row| row.changes.as_ref().map(|changes| Rows::of(CHANGES, changes)).into()),
         Column::nested("needs", "what currently needs attention, as in `overview`", &NEEDS)
             .shows(|row| row.needs.as_ref().map(|needs| Rows::of(NEEDS, needs)).into()),

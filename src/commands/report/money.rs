@@ -13,9 +13,9 @@ use crate::settings::Settings;
 use crate::store::ReadTx;
 use crate::store::service::{incident, sagas};
 
-const NO_PATH: &str = "The amount in dead letters is unknown. Specify its path in the message body, for example \
+const NO_PATH: &str = "Dead letter amounts are unknown. Specify the amount's path in the message body, for example \
                        `--amount payload.total.amount --currency payload.total.currency`.";
-const NO_SAGAS: &str = "The amount in sagas is unknown. Configure a `[saga.NAME]` whose query returns `amount` and \
+const NO_SAGAS: &str = "Saga amounts are unknown. Configure a `[saga.NAME]` whose query returns `amount` and \
                         `currency` columns.";
 
 /// A place in the body of a message, as the keys that lead there from the envelope of its dead letter.
@@ -101,7 +101,7 @@ pub(super) async fn in_sagas(reader: &mut Reader<'_>, settings: &Settings, summe
         if unknown > 0 {
             reader.left_out(
                 Part::Money,
-                format!("Excluded {unknown} of {what} because it is unknown whether they have ended."),
+                format!("Excluded {unknown} of {what} because they may or may not have ended."),
             );
         }
         sums.extend(found);

@@ -125,9 +125,8 @@ fn list<T>(class: &str, rows: &[T], empty: &str, row: impl Fn(&T) -> Html) -> Ht
 
 fn note_of_more(shown: usize, among: i64) -> Option<Html> {
     let more = among - shown as i64;
-    (more > 0).then(|| {
-        html!("<p class='small'>Showing those with the most dead letters. {} more not shown.</p>", more)
-    })
+    (more > 0)
+        .then(|| html!("<p class='small'>Top results by dead letter count. {} more not shown.</p>", more))
 }
 
 fn meter(count: i64, most: i64) -> Html {

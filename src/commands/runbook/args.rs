@@ -77,9 +77,7 @@ impl RunbookArgs {
             counted(book.steps.len(), "step", "steps")
         ));
         let Some(redactor) = configured_redactor(env) else {
-            console.warn(
-                "the steps are not shown, because the configuration that says what to redact is invalid",
-            );
+            console.warn("the steps are not shown because the redaction settings are invalid");
             return Ok(Some(ExitStatus::Ok));
         };
         for (number, step) in (1..).zip(&book.steps) {

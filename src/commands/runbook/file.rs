@@ -282,9 +282,7 @@ fn parse_command(run: &[String], program: &clap::Command) -> std::result::Result
         || connection.all_schemas
         || connection.actor.is_some();
     if elsewhere {
-        return Err(
-            "sets a database, service or actor; pass that to the runbook instead, for all steps".to_owned()
-        );
+        return Err("sets a database, service or actor; set it for the whole runbook instead".to_owned());
     }
     if globals.output.quick {
         return Err("can't use --quick, because later steps must not depend on partial results".to_owned());
@@ -376,7 +374,7 @@ mod tests {
             ),
             (
                 "[[step]]\nname = \"a\"\nrun = [\"overview\", \"--profile\", \"p\"]\n".to_owned(),
-                "pass that to the runbook",
+                "set it for the whole runbook",
             ),
             (
                 "[[step]]\nname = \"a\"\nrun = [\"overview\", \"-o\", \"csv\"]\n".to_owned(),

@@ -103,9 +103,9 @@ pub(super) fn odd_cell(saga: &Saga) -> Cell {
 /// The columns that `saga list` and `saga show` share.
 pub(super) const fn columns<T>() -> [Field<SagaRow<T>>; 12] {
     [
-        Column::new("saga", "saga name: NAME in [saga.NAME], or the SagaName of one of the library's sagas")
+        Column::new("saga", "saga name: NAME in [saga.NAME], or a library saga's SagaName")
             .shows(|row| row.kind.clone().into()),
-        Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
+        Column::new("saga_id", "saga id").whole().shows(|row| row.saga.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),
         Column::new(
             "standing",

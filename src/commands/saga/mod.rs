@@ -27,7 +27,7 @@ pub enum Command {
     List(list::List),
     /// Mark a saga as completed once all its effects are confirmed (needs approval)
     Complete(complete::Complete),
-    /// Check with a saga's participants which of its effects exist
+    /// Ask a saga's participants which steps took effect
     Probe(probe::Probe),
     /// Report saga success rates, durations, delays and money at risk
     Report(report::Report),

@@ -23,7 +23,7 @@ pub struct Report {
     /// Exclude sagas that ended before this time; unfinished sagas are always counted
     #[arg(long, alias = "newer-than", value_name = "TIME")]
     since: Option<String>,
-    /// Also break down by the hour, day or week in which sagas started
+    /// Also group sagas by start time: hour, day or week
     #[arg(long, value_enum, value_name = "PERIOD")]
     by: Option<By>,
 }

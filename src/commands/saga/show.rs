@@ -115,7 +115,7 @@ async fn load(
             notes.extend(left_out.map(|what| format!("{} is shown without {what}", saga.saga_id)));
         }
         None => notes.push(format!(
-            "the saga's messages are not shown because [saga.{}] doesn't say how to find them; set messages = \"stream\", or a path such as \"metadata.sagaId\"",
+            "can't find the saga's messages because [saga.{}] has no `messages` setting; set messages = \"stream\", or a path such as \"metadata.sagaId\"",
             definition.name
         )),
     }
@@ -184,7 +184,7 @@ pub struct Details {
 }
 
 const STEPS: &[Field<Step>] = &[
-    Column::new("step", "the name of the step").shows(|step| step.name.clone().into()),
+    Column::new("step", "step name").shows(|step| step.name.clone().into()),
     Column::new("done", "whether it is done; null if unknown").shows(|step| step.done.into()),
     Column::new("state", "its state, as named by the service").shows(|step| step.state.clone().into()),
     Column::new("at", "when it reached this state").shows(|step| step.at.into()),
@@ -203,7 +203,7 @@ const DETAILS: [Field<SagaRow<Details>>; 7] = [
     Column::new("stuck", "why it is stuck, and which tests could not run; empty if it has ended")
         .lead()
         .shows(|row| why(&row.details.judgement).into()),
-    Column::new("next", "what to do; only for the library's sagas that are stuck")
+    Column::new("next", "recommended action (stuck library sagas only)")
         .lead()
         .labelled("What to do")
         .shows(|row| row.details.next.into()),
@@ -218,13 +218,9 @@ const DETAILS: [Field<SagaRow<Details>>; 7] = [
         let problems: Vec<_> = row.details.timeline.iter().filter(|entry| entry.command.is_some()).collect();
         (!problems.is_empty()).then(|| Rows::of(timeline::PROBLEMS, problems)).into()
     }),
-    Column::nested(
-        "items",
-        "the first of its unfinished and failed items; only for the library's sagas",
-        &ITEMS,
-    )
-    .shows(|row| row.details.items.as_ref().map(|items| Rows::of(ITEMS, items)).into()),
-    Column::nested("steps", "its steps, as the configured query returns them", &STEPS)
+    Column::nested("items", "its first unfinished and failed items (library sagas only)", &ITEMS)
+        .shows(|row| row.details.items.as_ref().map(|items| Rows::of(ITEMS, items)).into()),
+    Column::nested("steps", "its steps, as returned by the configured query", &STEPS)
         .shows(|row| row.details.steps.as_ref().map(|steps| Rows::of(STEPS, steps)).into()),
     Column::nested(
         "timeline",

@@ -15,7 +15,7 @@ use crate::store::service::sagas::{self, library};
 
 #[derive(Args, Clone, Debug, Default)]
 pub struct SagaFlags {
-    /// Only sagas with this name: that of a `[saga.NAME]` section, or a SagaName of the library
+    /// Only sagas with this name (a `[saga.NAME]` section or a library saga's SagaName)
     #[arg(long = "saga", value_name = "NAME")]
     names: Vec<String>,
 }
@@ -31,7 +31,7 @@ impl From<&str> for SagaFlags {
 pub enum Source {
     /// In the configuration file
     Configured,
-    /// By Whizbang.Sagas, and not in the configuration file
+    /// Defined by Whizbang.Sagas, not in the config file
     Library,
 }
 
@@ -46,7 +46,7 @@ impl SagaFlags {
         let has_library = only != Some(Source::Configured) && context.settings.library_sagas.value;
         if known.is_empty() && only != Some(Source::Library) {
             let error = Error::config(if has_library {
-                "no sagas are configured, and none of the library's were found"
+                "no sagas are configured, and no library sagas were found"
             } else {
                 "no sagas are configured"
             });

@@ -23,7 +23,7 @@ use crate::view::{Cell, Column, Kind, Shape, Summary};
 pub struct Stuck {
     #[command(flatten)]
     sagas: SagaFlags,
-    /// Only the configured sagas, or only the library's
+    /// Only configured sagas, or only library sagas
     #[arg(long, value_enum, value_name = "SOURCE")]
     source: Option<Source>,
     /// Only sagas that fail this test: too old, no progress, or in a dead-end state
@@ -163,7 +163,7 @@ impl Counts {
                 (Test::State, _) => "no state is set",
             };
             notes.push(format!(
-                "saga.{name}: could not test the {} of {} because {why}",
+                "saga.{name}: could not run the {} test on {} because {why}",
                 test.name(),
                 counted(*count, "saga", "sagas")
             ));
@@ -188,13 +188,13 @@ pub static KIND: Kind<StuckSaga> = Kind {
     version: 1,
     doc: "One unfinished saga that at least one test reports as stuck",
     columns: &[
-        Column::new("saga", "saga name: NAME in [saga.NAME], or the SagaName of one of the library's sagas")
+        Column::new("saga", "saga name: NAME in [saga.NAME], or a library saga's SagaName")
             .shows(|row| row.kind.clone().into()),
-        Column::new("saga_id", "the id of the saga").whole().shows(|row| row.saga.saga_id.clone().into()),
+        Column::new("saga_id", "saga id").whole().shows(|row| row.saga.saga_id.clone().into()),
         Column::new("state", "its state, as named by the service").shows(|row| row.saga.state.clone().into()),
         Column::new(
             "tests",
-            "the tests it fails: age (past its deadline, or past the SLA without progress), progress (none for too long), state (a dead end, abandoned, or without a watchdog)",
+            "the tests it fails: age (past its deadline, or past the SLA without progress), progress (no recent progress), state (a dead end, abandoned, or without a watchdog)",
         )
         .wide().shows(|row| test_names(row.judgement.reasons.iter().map(|reason| reason.test))),
         Column::new("since", "when it became stuck").spare_last().shows(|row| row.judgement.since().into()),
@@ -214,7 +214,7 @@ pub static KIND: Kind<StuckSaga> = Kind {
         Column::new("odd", "values in its row that could not be read").shows(|row| odd_cell(&row.saga)),
         Column::new("why", "why it is stuck").whole()
             .shows(|row| Cell::List(row.judgement.reasons.iter().map(|reason| reason.why.clone()).collect())),
-        Column::new("next", "what to do; only for the library's sagas").whole().shows(|row| row.next.into()),
+        Column::new("next", "recommended action (library sagas only)").whole().shows(|row| row.next.into()),
     ],
     id: "saga_id",
     shape: Shape::List,

@@ -50,7 +50,7 @@ pub struct Blocked {
     /// `payload.orderNumber=4711`
     #[arg(long = "where", value_name = "PATH=VALUE", conflicts_with = "id")]
     conditions: Vec<WhereClause>,
-    /// Only streams with a message of this tenant
+    /// Only streams with messages for this tenant
     #[arg(long, value_name = "NAME", conflicts_with_all = ["id", "oldest"])]
     tenant: Option<String>,
     /// Only streams whose first waiting message has an error with this verdict (see `whizbang classify`)
@@ -65,7 +65,7 @@ pub struct Blocked {
     /// Include projections that an instance is processing
     #[arg(long, conflicts_with = "id")]
     working: bool,
-    /// Timeout for each unindexed search [default: 2s; without ID, 500ms and large tables are skipped]
+    /// Timeout for each unindexed search [default: 2s; without ID, 500ms, skipping large tables]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     scan_limit: Option<Duration>,
     #[command(flatten)]
@@ -335,6 +335,6 @@ pub const SURVEY_FIELDS: &[(&str, &str)] = &[
         "by_themselves",
         "number of heads that will resume automatically at a scheduled time, or when a lease expires or a cursor is released",
     ),
-    ("blocked", "number of heads of either kind that block later rows"),
+    ("blocked", "number of heads, stuck or not, that block later rows"),
     ("not_searched", "searches that were skipped, so the counts may be too low"),
 ];

@@ -110,9 +110,9 @@ pub async fn run(
     if rows.is_empty() {
         let asked: Vec<&str> = wanted.tables.iter().map(|table| table.name()).collect();
         context.console.note(&match asked.as_slice() {
-            [] if !healthy => format!("no messages are waiting in the stream of {id}"),
-            [] => format!("the stream of {id} is not stuck: no messages are waiting"),
-            tables => format!("no {} messages are waiting in the stream of {id}", tables.join(" or ")),
+            [] if !healthy => format!("no messages are waiting in the stream for {id}"),
+            [] => format!("the stream for {id} is not stuck: no messages are waiting"),
+            tables => format!("no {} messages are waiting in the stream for {id}", tables.join(" or ")),
         });
     }
     let status = context.emit(&KIND, &rows, &summary)?;
@@ -433,7 +433,7 @@ pub static KIND: Kind<InService<LaneReport>> = Kind {
             .shows(|lane| lane.occurrence().and_then(|run| run.fired_at).into()),
         Column::new("next_fire_at", "when the schedule fires next").ahead()
             .shows(|lane| lane.occurrence().and_then(|run| run.next_fire_at).into()),
-        Column::new("run_error", "error of the failed run")
+        Column::new("run_error", "error from the failed run")
             .shows(|lane| lane.occurrence().and_then(|run| run.run_error.as_deref()).map(first_line).into()),
         Column::new("later_occurrences", "number of later occurrences of the schedule waiting in the stream")
             .shows(|lane| lane.occurrence().and_then(|run| run.later_occurrences).into()),

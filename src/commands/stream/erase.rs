@@ -18,8 +18,8 @@ use crate::store::record::erasure;
 #[derive(Args, Clone, Debug)]
 #[command(
     after_long_help = "When the library purges a stream, it leaves the stream's dead letters behind, and the audit log still has copies \
-                       of the rows that whizbang changed. This command deletes both, whatever their age.\n\n\
-                       It can't be undone and keeps no copy. Ids, reasons and command lines stay in the audit log."
+                       of the rows that whizbang changed. This command deletes both, regardless of age.\n\n\
+                       This can't be undone, and no copy is kept. Ids, reasons and command lines stay in the audit log."
 )]
 pub struct Erase {
     /// Purged streams

@@ -48,7 +48,7 @@ impl Park {
         let chosen = Chosen::new(Members::WorkRows(Box::new(filter)), json!({"quarantine": stream}));
         let conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         context.console.note(
-            "Parked messages block later messages of the stream in the outbox and in projections, but not in the inbox.",
+            "Parked messages block the stream's later messages in the outbox and projections, but not in the inbox.",
         );
         context.next_step("to let them run again", &command!("stream unpark {stream}"));
         Ok(conclusion)

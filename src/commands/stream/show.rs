@@ -37,7 +37,7 @@ pub struct Show {
     /// without ID, show each matching stream in full
     #[arg(long = "where", value_name = "PATH=VALUE")]
     conditions: Vec<WhereClause>,
-    /// Only messages of this tenant; without ID, show each matching stream in full
+    /// Only this tenant's messages; without ID, show each matching stream in full
     #[arg(long, value_name = "NAME")]
     tenant: Option<String>,
     #[command(flatten)]
@@ -292,7 +292,7 @@ impl listing::List for StreamRows {
 pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
     name: "stream-rows",
     version: 1,
-    doc: "A message or dead letter of a stream, in stream order",
+    doc: "One of a stream's messages or dead letters, in order",
     columns: &[
         InService::SERVICE,
         Column::new("stream_id", "stream id").wide().shows(|row| row.entry.key.stream_id.into()),

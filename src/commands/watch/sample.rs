@@ -110,7 +110,7 @@ pub(super) fn summary(samples: u64) -> Summary {
 
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective").shows(|row| row.table.name().into()),
-    Column::new("waiting", "unprocessed rows whose own state allows them to be claimed")
+    Column::new("waiting", "unprocessed rows that are claimable, based on row state alone")
         .right()
         .shows(|row| row.count(WorkState::Waiting).into()),
     Column::new("leased", "rows leased by an instance")

@@ -39,7 +39,7 @@ impl Binaries {
         Self::in_folder(&folder).map(Some).ok_or_else(|| {
             Error::new(
                 ExitStatus::Unavailable,
-                format!("{BIN_VARIABLE} is {}, which lacks postgres or initdb", folder.display()),
+                format!("{BIN_VARIABLE} points to {}, which is missing postgres or initdb", folder.display()),
             )
             .hint(format!("set {BIN_VARIABLE} to the bin directory of a PostgreSQL server, or unset it"))
         })

@@ -91,7 +91,7 @@ impl Topic {
     pub const fn all_clear(self) -> &'static str {
         match self {
             Self::PartitionMap => "no live instance is waiting for a partition map",
-            Self::Roles => "no required role is vacant while instances are running",
+            Self::Roles => "all required roles are filled, or no instance is running",
             Self::Schedules => "no schedule is overdue",
             Self::EventBodies => "no projection item is missing its event body",
             Self::Rewinds => "no rewind is overdue",
@@ -135,8 +135,8 @@ impl Topic {
                 (
                     symptoms
                         .counted("projection item has no event body", "projection items have no event body"),
-                    format!("{id} of {name} was claimed {claims} times and can never run"),
-                    "A deleted body can't be restored, so give the item up with `promote --give-up`",
+                    format!("{id} in {name} was claimed {claims} times and can never run"),
+                    "A deleted body can't be restored, so give up on the item with `promote --give-up`",
                     format!("promote {id} --table perspective --give-up"),
                 )
             }
@@ -151,7 +151,7 @@ impl Topic {
             ),
             Self::Maintenance => (
                 "maintenance has stopped or is behind".to_owned(),
-                format!("{name} has rows that have been due for deletion for {age}"),
+                format!("cleanup of {name} is overdue by {age}"),
                 "Check that maintenance is enabled in the service, and check its log for failed maintenance tasks",
                 doctor(),
             ),
@@ -187,7 +187,7 @@ impl Circumstances {
         if !self.any_instance_alive() {
             Some("no instance is running")
         } else if self.claiming() == 0 {
-            Some("no instance may claim work")
+            Some("no instance is allowed to claim work")
         } else {
             (self.partition_map_valid == Some(false)).then_some("there is no valid partition map")
         }
@@ -198,7 +198,7 @@ impl Circumstances {
         let idle: Vec<String> = self.living().filter_map(|one| self.describe_idle(one.instance_id)).collect();
         (!idle.is_empty() && self.claiming() == 0).then(|| Problem {
             count: i64::try_from(idle.len()).unwrap_or(i64::MAX),
-            summary: "no live instance may claim work".to_owned(),
+            summary: "no live instance is allowed to claim work".to_owned(),
             detail: idle.join("; "),
             remedy: RESUME_INSTANCE.to_owned(),
             command: doctor(),

@@ -248,7 +248,7 @@ impl RemedyInputs<'_> {
             )),
             Cause::FinishedButScheduled(at) if *at == Instant::Infinity => self.nothing(
                 "wait",
-                "finished messages can't be changed; the service's maintenance deletes it within 10 minutes, unless debug_mode is on",
+                "it has finished and can't be changed; service maintenance deletes it within 10 minutes unless debug_mode is on",
             ),
             Cause::FinishedButScheduled(at) => later(format!(
                 "it stops blocking {}, or when the service's maintenance deletes it; then {}",
@@ -304,7 +304,7 @@ impl RemedyInputs<'_> {
             },
             Cause::Unclaimed(Unclaimed::Owned { live: false, .. }) => self.nothing(
                 "wait",
-                "no effect: stop that instance's process, or check the other instances' logs to see why they haven't removed it",
+                "no effect: stop the owner's process, or check the other instances' logs to see why they haven't removed it",
             ),
             Cause::Unclaimed(Unclaimed::NoPartitionOwner { .. }) => self.nothing(
                 "wait",
@@ -318,7 +318,7 @@ impl RemedyInputs<'_> {
             Cause::Unclaimed(_) | Cause::DeadLease(_) => {
                 self.nothing("wait", "it is ready to run, and an instance may still claim it")
             }
-            _ => self.nothing("wait", "no effect, however long you wait"),
+            _ => self.nothing("wait", "no effect: waiting won't help"),
         }
     }
 

@@ -134,7 +134,7 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
                 .to_owned()
         }
         Cause::RetryScheduled(at) if facts.row.is_waiting_tick() => {
-            format!("is the next tick of a saga's watchdog, which is normal; it runs {}", at.relative_to(now))
+            format!("is a routine saga watchdog tick that runs {}", at.relative_to(now))
         }
         Cause::RetryScheduled(at) if never_tried(facts) => {
             format!("is scheduled to run {}", at.relative_to(now))
@@ -161,7 +161,7 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
             )
         }
         Cause::DeadLease(DeadLease::InstanceAlive { expired, .. }) => {
-            format!("is taking longer than its lease, which expired {}", expired.relative_to(now))
+            format!("has run past its lease, which expired {}", expired.relative_to(now))
         }
         Cause::Unclaimed(unclaimed) => unclaimed_phrase(unclaimed, now),
         Cause::InstanceStopped { .. } => {
@@ -175,7 +175,7 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
         }
         Cause::NeverClaimable(never) => never_phrase(never, now),
         Cause::FinishedButScheduled(at) if *at == Instant::Infinity => {
-            "is finished but still queued, and is scheduled for infinity".to_owned()
+            "is finished but still queued, with scheduled_for set to infinity".to_owned()
         }
         Cause::FinishedButScheduled(at) => {
             format!("is finished but still queued, and is scheduled {}", at.relative_to(now))
@@ -188,8 +188,8 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
 fn unclaimed_phrase(unclaimed: &Unclaimed, now: Instant) -> String {
     match unclaimed {
         Unclaimed::NoInstance => "is waiting because no instance is running".to_owned(),
-        Unclaimed::AllIdle => "is waiting because no live instance may claim work".to_owned(),
-        Unclaimed::OwnerIdle { .. } => "is waiting because its owner may not claim work".to_owned(),
+        Unclaimed::AllIdle => "is waiting because no live instance is allowed to claim work".to_owned(),
+        Unclaimed::OwnerIdle { .. } => "is waiting because its owner isn't allowed to claim work".to_owned(),
         Unclaimed::NoValidMap => "is waiting because there is no valid partition map".to_owned(),
         Unclaimed::Owned { live: true, .. } => {
             "is ready, but the instance that owns its stream hasn't claimed it yet".to_owned()
@@ -229,7 +229,7 @@ fn never_phrase(never: &NeverClaimable, now: Instant) -> String {
         NeverClaimable::RewindOverdue => "is waiting for an overdue rewind of the projection".to_owned(),
         NeverClaimable::EventUnstamped => "refers to an event that has no commit sequence yet".to_owned(),
         NeverClaimable::CursorLocked { until } => {
-            format!("is waiting for the projection's cursor, whose lock {}", runs_out(*until, now))
+            format!("is waiting for the projection's cursor lock, which {}", runs_out(*until, now))
         }
         NeverClaimable::CursorRewinding => "is waiting for the projection's cursor to rewind".to_owned(),
         NeverClaimable::LeaseWithoutEnd { .. } => "has a lease that never expires".to_owned(),
@@ -261,7 +261,7 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
         Cause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, around),
         Cause::InstanceStopped { instance_id, freed_by } => takeover(*instance_id, *freed_by, around),
         Cause::AwaitsSequence { .. } => {
-            "the commit stamper is late, and the service only publishes events that have a commit sequence, in stream order; the message itself is fine"
+            "the message is fine, but the commit stamper is late; the service publishes events in stream order, and only once they have a commit sequence"
                 .to_owned()
         }
         Cause::Coalescing(group) => {
@@ -316,7 +316,7 @@ pub(super) fn takeover(instance: Uuid, freed_by: Instant, around: &Circumstances
 
 fn at_most_once(facts: &RowFacts, schedule: &str, now: Instant) -> String {
     let mut text = format!(
-        "the service parked it when it failed because it is an at-most-once message of schedule {schedule}"
+        "the service parked it after a failure because it is an at-most-once message from schedule {schedule}"
     );
     let Some(occurrence) = &facts.occurrence else { return text };
     if let Some(key) = &occurrence.schedule_key {
@@ -487,7 +487,7 @@ pub(super) fn notes(
     let resumes = explained.get(head).is_some_and(|(_, cause)| !cause.stalls());
     if resumes && let Some((facts, cause)) = further.iter().find(|(_, cause)| cause.stalls()) {
         notes.push(format!(
-            "further back, {} {}; that message needs attention",
+            "later in the stream, {} {}; that message needs attention",
             named(facts),
             phrase(facts, cause, now)
         ));
@@ -501,7 +501,7 @@ pub(super) fn notes(
         let dies = backoff::dies_in(row.table, row.counter(), row.tries(), cap, row.scheduled_for, now);
         if let Some(dies) = dies {
             notes.push(format!(
-                "if it keeps failing, the service will dead-letter it in {} at the earliest (after {cap} attempts by default), and the messages behind it will run without it",
+                "if it keeps failing, the service will dead-letter it in {} at the earliest (after {cap} attempts by default). Later messages will then run without it",
                 exact(dies)
             ));
         }

@@ -62,7 +62,7 @@ impl Circumstances {
     pub fn starved(&self, service: Option<&str>) -> Option<String> {
         let starving_row = self.starving_rows.first()?;
         Some(format!(
-            "the inbox is stuck: message {starving_row} has interactive priority but no stream, so it can't be claimed and blocks all ordinary messages; run {} to unblock them",
+            "the inbox is stuck: message {starving_row} can't be claimed because it has interactive priority but no stream. It blocks all ordinary messages. Run {} to unblock them",
             command!("promote {starving_row} --table inbox").of(service)
         ))
     }
@@ -77,7 +77,7 @@ impl Circumstances {
             }
         };
         Some(format!(
-            "{messages} a commit sequence, which blocks later messages in the stream; the messages are fine, so check the service's log to see why the commit stamper is late"
+            "{messages} a commit sequence, blocking later messages in the stream. The messages are fine. Check the service's log to see why the commit stamper is delayed"
         ))
     }
 

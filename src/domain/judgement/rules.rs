@@ -51,7 +51,7 @@ pub static RULES: &[BuiltIn] = &[
     },
     BuiltIn {
         name: "out-of-attempts",
-        doc: "a transient error is still transient when no attempts are left",
+        doc: "a transient error stays transient when no attempts are left",
         holds: out_of_attempts,
     },
     BuiltIn {
@@ -157,7 +157,7 @@ fn duplicate(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
 fn event_body_missing(case: &Case<'_>, _: Limits) -> Option<(Verdict, String)> {
     let missing = case.error?.contains("EventBodyMissing") || case.says(wording::BODY_MISSING).is_some();
     missing.then(|| {
-        (Verdict::Quarantine, "the event body is missing, so it can never run; give it up".to_owned())
+        (Verdict::Quarantine, "it can never run because the event body is missing; give it up".to_owned())
     })
 }
 

@@ -205,7 +205,7 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
             _ => ("no instance of the service is running".to_owned(), "start an instance, or replay it"),
         };
         let message = format!(
-            "can't tell whether the message is an event, and {why}; {remedy} while the inbox has another message of this type"
+            "can't tell whether the message is an event, and {why}; {remedy} when the inbox contains another message of this type"
         );
         found.push(Objection::new("service-only", message));
     } else if !rules.follows_message && NEVER_STORED.contains(&reason) && details.event.is_none() {
@@ -389,7 +389,7 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     }
     if !facts.choice.chosen.copies.is_empty() {
         sentences.push(format!(
-            "the same dead letter is unrecovered in {}, so a service that reads it there may also run the message",
+            "an unrecovered copy of this dead letter exists in {}, so a service that reads it may also run the message",
             facts.choice.chosen.copies.join(", ")
         ));
     }

@@ -69,11 +69,11 @@ pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterR
             (LaterRan::Yes, "the event store has a newer version that is no longer waiting")
         }
         (WorkTable::Outbox, _) if later.follower_ran => {
-            (LaterRan::Yes, "a message that was behind it when it was promoted has left the outbox")
+            (LaterRan::Yes, "a message that was queued behind it at promotion has since left the outbox")
         }
         (WorkTable::Outbox, _) if later.held => (
             LaterRan::Unknown,
-            "a newer row may have run, because it is leased by an instance that is not known to be live",
+            "a newer row may have run, because it is leased by an instance that may no longer be live",
         ),
         (WorkTable::Outbox, Some(_)) if later.mixed => (
             LaterRan::Unknown,
@@ -91,10 +91,10 @@ pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterR
         ),
         (WorkTable::Outbox, None) if later.waits => (
             LaterRan::Unknown,
-            "newer rows are waiting, but processed rows leave no trace and its event is not in the event store",
+            "newer rows are waiting, but others may have run: processed rows are deleted, and its event is not in the event store",
         ),
         (WorkTable::Outbox, None) => {
-            (LaterRan::Unknown, "processed rows leave no trace and its event is not in the event store")
+            (LaterRan::Unknown, "processed rows are deleted, and its event is not in the event store")
         }
     };
     (ran, evidence.to_owned())

@@ -108,7 +108,7 @@ impl Answer {
             (Some(true), Some(false)) => Self::Repeated,
             (Some(true), unique) => Self::Durable { unique: unique.is_some() },
             (Some(false), _) => Self::NotDurable,
-            (None, _) => Self::Unknown("the participant does not know".to_owned()),
+            (None, _) => Self::Unknown("the participant doesn't know the outcome".to_owned()),
         }
     }
 

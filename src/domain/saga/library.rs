@@ -44,7 +44,7 @@ pub(super) fn judge(saga: &Saga, now: Instant, judgement: &mut Judgement) {
     let quiet_since = saga.updated_at.map(|at| at.saturating_add(UNWATCHED)).filter(|at| *at < now);
     let (why, since) = match quiet_since {
         _ if saga.state.as_deref() == Some(ABANDONED) => ("the watchdog abandoned it", saga.updated_at),
-        Some(since) if !is_watched(saga) => ("no watchdog is watching it", Some(since)),
+        Some(since) if !is_watched(saga) => ("no watchdog is monitoring it", Some(since)),
         _ => return,
     };
     judgement.reasons.insert(0, Reason { test: Test::State, why: why.to_owned(), since });

@@ -62,7 +62,7 @@ impl WhereClause {
     /// A hint for an empty result, because a wrong path prefix looks the same as no match.
     pub fn note_when_nothing_found(conditions: &[Self]) -> Option<&'static str> {
         (!conditions.is_empty()).then_some(
-            "no message has these values; --tenant and --where are case-sensitive, and a --where path looks like `payload.orderNumber=4711` or `scope.user=ada`",
+            "no message has these values. --tenant and --where are case-sensitive. A --where condition looks like `payload.orderNumber=4711` or `scope.user=ada`",
         )
     }
 }

@@ -39,7 +39,7 @@ pub fn parse_coming_time(text: &str, now: Instant) -> Result<Instant, String> {
 
 fn typed(text: &str) -> Result<TypedTime, String> {
     if is_endless(text) {
-        return Err("that time never arrives; use a finite time such as `+2h`".to_owned());
+        return Err("the time can't be infinite; use a finite time such as `+2h`".to_owned());
     }
     text.parse()
 }
@@ -305,8 +305,8 @@ mod tests {
     #[test]
     fn each_mistake_says_what_to_write() {
         for (text, part) in [
-            ("infinity", "never arrives"),
-            ("-infinity", "never arrives"),
+            ("infinity", "can't be infinite"),
+            ("-infinity", "can't be infinite"),
             ("2h", "use `+2h` or `2h ago`"),
             ("-2h", "use `+2h` or `2h ago`"),
             ("22:00", "use `today 22:00`, `yesterday 22:00`"),

@@ -83,7 +83,7 @@ impl MessageTrace {
             // The service parks an occurrence when it fails; one that an operator parked may never have run.
             return match &row.at_most_once {
                 Some(schedule) if row.status.is_failed() => format!(
-                    "nothing; it is an at-most-once message of schedule {schedule} and it failed (run {} to dead-letter it)",
+                    "nothing; it is a failed at-most-once message from schedule {schedule} (run {} to dead-letter it)",
                     command("promote", "")
                 ),
                 guarded => {
@@ -117,7 +117,7 @@ impl MessageTrace {
         }
         let fatal = row.is_at_cap(DEFAULT_MAX_ATTEMPTS);
         let death = if fatal {
-            "; the service will then dead-letter it without running it, unless it allows more attempts"
+            "; the service will then dead-letter it without running it unless its attempt limit is higher"
         } else {
             ""
         };
@@ -131,7 +131,7 @@ impl MessageTrace {
                 let look = command!("stream blocked {}", row.message_id).of(service);
                 match fatal {
                     true => format!(
-                        "it has no attempts left, so the service will dead-letter it without running it, unless it allows more attempts; use {} to run it once more",
+                        "it has no attempts left. The service will dead-letter it without running it unless its attempt limit is higher. Use {} to run it once more",
                         command("retry", " --reset-attempts")
                     ),
                     false => {

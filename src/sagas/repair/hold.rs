@@ -63,7 +63,7 @@ pub async fn look(
         let left_out = found.left_out.first().cloned().unwrap_or_default();
         return refused(
             "messages-unknown",
-            format!("can't hold all of its messages; the search left out {left_out}"),
+            format!("can't hold all of its messages; the search skipped {left_out}"),
         );
     }
     let (now, recovery) = (tx.now(), tx.capabilities().recovery());
@@ -124,7 +124,7 @@ impl Held {
     pub fn warnings(&self) -> Vec<String> {
         let warning = |(operation, _, ids): &(Uuid, Action, Vec<Uuid>)| {
             let messages = if ids.len() == 1 { "message" } else { "messages" };
-            format!("held {} {messages} of the saga; see {}", ids.len(), command!("audit show {operation}"))
+            format!("held {} saga {messages}; see {}", ids.len(), command!("audit show {operation}"))
         };
         self.0.iter().map(warning).collect()
     }

@@ -243,7 +243,7 @@ async fn take_over_held(
     }
     for operation in held.operations() {
         context.console.note(&format!(
-            "the messages of {} are still held because it is {standing}; run {} to release them",
+            "messages for {} are still held because it is {standing}; run {} to release them",
             cut_off.saga_id,
             command!("undo {operation}")
         ));

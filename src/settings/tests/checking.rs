@@ -22,7 +22,7 @@ fn all_problems_are_found_in_one_go() {
     assert_eq!(
         messages(&findings, Severity::Error),
         [
-            "channel_binding from PGCHANNELBINDING is not supported with this value; allowed values: disable, prefer",
+            "channel_binding from PGCHANNELBINDING has an unsupported value; allowed values: disable, prefer",
             "the port from PGPORT is not a number from 1 to 65535",
             "sslmode from PGSSLMODE has an invalid value",
             "WHIZBANG_TIMEOUT is not a duration: expected number at 0",

@@ -54,7 +54,7 @@ fn errors_name_their_line() {
         ("[redact]\nkeys = 'iban'", "line 2: redact.keys is a string, expected a sequence"),
         (
             "[profile.a]\nurl = 'postgres://db'\nstatement_timeout = 'soon'",
-            "line 3: profile.a.statement_timeout: not a duration",
+            "line 3: profile.a.statement_timeout: invalid duration",
         ),
         (
             "[profile.a]\nurl = 'postgres://db'\nstatement_timeout = 30",

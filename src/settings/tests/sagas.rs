@@ -78,7 +78,7 @@ fn saga_errors_name_their_line() {
     for (text, expected) in [
         ("[saga.a]\nterminal = ['DONE']", "line 1: saga.a has no query"),
         ("[saga.a]\nquery = 'q'\nqery = 'q'", "line 3: unknown key `saga.a.qery`, expected one of `query`, "),
-        ("[saga.a]\nquery = 'q'\nsla = 'soon'", "line 3: saga.a.sla: not a duration"),
+        ("[saga.a]\nquery = 'q'\nsla = 'soon'", "line 3: saga.a.sla: invalid duration"),
         (
             "[saga.a]\nquery = 'q'\nterminal = 'DONE'",
             "line 3: saga.a.terminal is a string, expected a sequence",

@@ -152,10 +152,7 @@ fn an_address_is_where_the_host_is_reached_and_is_shown() {
     let env = homeless().with("PGHOSTADDR", "10.0.0.1");
     let target = resolved("postgres://db/x", &env).target;
     assert_eq!(target.to_string(), "ann@db:5432/x at 10.0.0.1");
-    assert_eq!(
-        target.notes,
-        ["host db from --database-url is reached at 10.0.0.1, which came from PGHOSTADDR"]
-    );
+    assert_eq!(target.notes, ["host db from --database-url uses address 10.0.0.1 from PGHOSTADDR"]);
     let alone = resolved("postgres://", &env).target;
     assert_eq!(alone.server.host.value, Host::Tcp("10.0.0.1".to_owned()));
     let tunnel = resolved("postgres://db:6543/x?hostaddr=::1", &homeless()).target;

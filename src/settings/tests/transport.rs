@@ -137,11 +137,15 @@ fn what_cannot_be_enforced_is_refused() {
     ] {
         let message = refused(&with_url(&format!("postgres://db?{parameter}={value}")), &homeless());
         assert!(
-            message.starts_with(&format!("{parameter} from --database-url is not supported")),
+            message.starts_with(&format!("{parameter} from --database-url "))
+                && message.contains("supported"),
             "{message}"
         );
         let message = refused(&SettingsFlags::default(), &homeless().with(variable, value));
-        assert!(message.starts_with(&format!("{parameter} from {variable} is not supported")), "{message}");
+        assert!(
+            message.starts_with(&format!("{parameter} from {variable} ")) && message.contains("supported"),
+            "{message}"
+        );
         assert!(message.contains(" / "), "no hint: {message}");
     }
     let message =

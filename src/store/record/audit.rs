@@ -179,7 +179,7 @@ pub async fn items(
     results: &[String],
 ) -> Result<Vec<Item>> {
     let items = statement(ITEMS).bind(operation).bind(limit).bind(bodies).bind(any(results.to_vec()));
-    tx.rows("read the items of the operation", items).await
+    tx.rows("read the operation's items", items).await
 }
 
 /// A record of the chain.

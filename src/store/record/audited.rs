@@ -124,7 +124,7 @@ impl Store {
         match self.operate(request, mode, all).await? {
             Begun::Done(settled) => Ok(settled),
             Begun::NeedsApprover(refusal) => Err(refusal),
-            Begun::Planned(..) | Begun::Left(()) => Err(Error::bug("an operation was not done")),
+            Begun::Planned(..) | Begun::Left(()) => Err(Error::bug("an operation did not complete")),
         }
     }
 

@@ -168,7 +168,7 @@ async fn texts(
 ) -> Result<Vec<(Uuid, String)>> {
     let ids: Vec<Uuid> = letters.iter().map(|(id, _)| *id).collect();
     let ask = statement(LETTER_TEXTS).bind(ids).bind(path.to_vec());
-    let texts: Vec<Text> = tx.rows("look for the sagas of the messages", ask).await?;
+    let texts: Vec<Text> = tx.rows("find the messages' sagas", ask).await?;
     Ok(texts.into_iter().map(|text| (text.dead_letter_id, text.text)).collect())
 }
 

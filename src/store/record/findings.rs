@@ -136,7 +136,7 @@ async fn record(
     let InvariantCheck { invariant, violations, .. } = checked;
     let doing = "record the findings";
     let lock = statement(LOCK_INVARIANT).bind(service.to_owned()).bind(invariant.name.clone());
-    tx.raw_rows("wait for another check of the invariant", lock).await?;
+    tx.raw_rows("wait for a concurrent check of the invariant", lock).await?;
     let run = statement(CHECKED)
         .bind(service.to_owned())
         .bind(invariant.name.clone())
@@ -271,7 +271,7 @@ pub async fn named(
 /// The history of these findings, oldest first.
 pub async fn changes(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<FindingChange>> {
     let find = statement(CHANGES).bind(ids.to_vec());
-    tx.rows("read the history of the findings", find).await
+    tx.rows("read the findings' history", find).await
 }
 
 columns!(FindingChange { finding_id, at, change, details, operation_id, actor, reason });
@@ -347,7 +347,7 @@ pub async fn resolve(
         .bind(tx.operation_id())
         .bind(items.iter().map(|(ordinal, _)| *ordinal).collect::<Vec<_>>())
         .bind(ids.clone());
-    let recorded = tx.execute("save the previous state of the findings", before).await?;
+    let recorded = tx.execute("save the findings' previous state", before).await?;
     if recorded != items.len() as u64 {
         return Err(Error::bug("a locked finding no longer exists"));
     }

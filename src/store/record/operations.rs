@@ -195,7 +195,7 @@ pub async fn record_done(tx: &mut AuditedTx<'_>, items: &[(i32, Uuid, &Outcome)]
     let recorded =
         tx.execute("record the results", record).await.map_err(|error| audit_failure(tx, error))?;
     if recorded != items.len() as u64 {
-        return Err(Error::bug("the dead letter of a completed item no longer exists"));
+        return Err(Error::bug("a completed item's dead letter no longer exists"));
     }
     tx.mark_recorded(items.iter().map(|(ordinal, ..)| *ordinal));
     Ok(())

@@ -226,7 +226,7 @@ impl Store {
         let let_go = async |tx: &mut AuditedTx<'_>| {
             let end =
                 statement(LET_GO).bind(key).bind(tx.operation_id()).bind(left.name()).bind(why.to_owned());
-            tx.execute("record that the repair was not made", end).await
+            tx.execute("record that the repair was not applied", end).await
         };
         Ok(self.transact(request, Mode::Apply, let_go).await.map(drop)?)
     }
@@ -306,8 +306,7 @@ async fn moved(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
     let moved = match found.as_slice() {
         [] => "the saga no longer exists".to_owned(),
         [_, _, ..] => {
-            let why =
-                format!("the query of saga.{} returned more than one row for it", begin.definition.name);
+            let why = format!("the saga.{} query returned more than one row for it", begin.definition.name);
             return Ok(Some(Refusal::new("ambiguous", why)));
         }
         [now] if fence(now) == fence(begin.saga) => return Ok(None),

@@ -119,7 +119,7 @@ pub async fn cohort(tx: &mut ReadTx<'_>, fingerprint: &str) -> Result<Vec<Uuid>>
         return Err(missing(&tx.capabilities().service));
     }
     let find = statement(COHORT).bind(fingerprint.to_owned());
-    tx.ids("look for the held dead letters of the error", find).await
+    tx.ids("find the dead letters held for this error", find).await
 }
 
 fn missing(service: &str) -> Error {

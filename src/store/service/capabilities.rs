@@ -145,7 +145,7 @@ impl Capabilities {
             return Ok(());
         }
         Err(Error::schema(format!(
-            "service '{}' has no dead-letter table: wh_dead_letters is in neither its schema nor public",
+            "service '{}' has no dead-letter table: wh_dead_letters was not found in its schema or in public",
             self.service
         ))
         .hint(
@@ -165,7 +165,7 @@ impl Capabilities {
         for (table, columns) in MAPPED {
             if let Some(column) = columns.iter().find(|column| !self.column(table, column)) {
                 return Err(Error::schema(format!(
-                    "{table} of service '{}' has no column {column}",
+                    "{table} in service '{}' has no column {column}",
                     self.service
                 ))
                 .hint(format!(

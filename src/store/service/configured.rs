@@ -87,7 +87,7 @@ pub fn unanswered(error: Error, unknown: &str, section: &str) -> Error {
     if is_invalid_query(&error) {
         return Error::config(message)
             .because(error)
-            .hint(format!("fix the query of {section} in the configuration file"));
+            .hint(format!("fix the {section} query in the configuration file"));
     }
     let explained = Error::new(error.status(), message);
     let explained = match error.status() {

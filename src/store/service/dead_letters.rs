@@ -136,7 +136,7 @@ pub async fn named(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, L
     let messages: Vec<Uuid> = ids.iter().copied().filter(|id| !named.contains_key(id)).collect();
     if !messages.is_empty() {
         let by_message = by_id(messages, Ids::Messages);
-        let found = tx.keyed("find the dead letters of the messages", DEAD_LETTER, by_message).await?;
+        let found = tx.keyed("find the messages' dead letters", DEAD_LETTER, by_message).await?;
         add_named(&mut named, found);
     }
     Ok(named)
@@ -228,7 +228,7 @@ pub async fn requeued_before(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeM
         return Ok(BTreeMap::new());
     }
     let find = statement(REQUEUED).bind(ids.to_vec());
-    let found: Vec<PutBack> = tx.rows("check the outcome of the messages", find).await?;
+    let found: Vec<PutBack> = tx.rows("check the messages' outcomes", find).await?;
     Ok(found.into_iter().map(|row| (row.id, row.in_work)).collect())
 }
 
@@ -253,7 +253,7 @@ pub async fn never_ran(tx: &mut ReadTx<'_>, letters: &[DeadLetter]) -> Result<Ve
     if ids.is_empty() {
         return Ok(ids);
     }
-    tx.ids("read the notes of dead letters", statement(NEVER_RAN).bind(ids)).await
+    tx.ids("read the dead letters' notes", statement(NEVER_RAN).bind(ids)).await
 }
 
 impl FromRow<'_, PgRow> for DeadLetter {

@@ -183,7 +183,7 @@ pub async fn twins(tx: &mut ReadTx<'_>) -> Result<Option<Twins>> {
         return Ok(None);
     }
     let twins = statement(TWIN_DEAD_LETTERS);
-    tx.row("compare the dead letters of the service and of public", twins).await.map(Some)
+    tx.row("compare the service's dead letters with those in public", twins).await.map(Some)
 }
 
 #[derive(Clone, Debug, FromRow)]

@@ -71,7 +71,7 @@ impl Notified {
 pub async fn work(tx: &mut AuditedTx<'_>, table: WorkTable, streams: &[Option<Uuid>]) -> Result<Notified> {
     let owned: BTreeSet<Uuid> = streams.iter().copied().flatten().collect();
     let owned: Vec<Uuid> = owned.into_iter().collect();
-    let doing = "notify the owners of the streams";
+    let doing = "notify the stream owners";
     let owners = statement(OWNERS).bind(table.name()).bind(&owned);
     // With a partition map, a stream only records who claimed it last (facts §1.6).
     let may_have_map = tx.capabilities().table("wh_partition_ownership");

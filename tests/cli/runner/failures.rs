@@ -57,8 +57,13 @@ async fn a_runner_from_cron_executes_waiting_requests_but_not_expired_ones() {
     let ids = team.dead_letters(2).await;
     let late = team.change(&["dlq", "hold", &ids[0], "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    let command: String = team.db.scalar("SELECT command::text FROM whizbang_operator.requests").await;
     team.db.execute("UPDATE whizbang_operator.requests SET expires_at = now()").await;
     assert!(late.wait().expect_status(8).stderr.contains("expired"));
+    // As if its requester had gone away instead of withdrawing it.
+    team.db
+        .execute(&format!("UPDATE whizbang_operator.requests SET state = 'waiting', command = '{command}'"))
+        .await;
     let in_time = team.change(&["dlq", "hold", &ids[1], "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 2")).await;
     once();

@@ -90,11 +90,11 @@ async fn only_abandoned_unwatched_and_motionless_sagas_are_stuck(db: TestDatabas
         [
             json!([motionless, ["no progress for 2h"]]),
             json!([marked, ["the watchdog abandoned it"]]),
-            json!([unwatched, ["no watchdog is watching it"]]),
+            json!([unwatched, ["no watchdog is monitoring it"]]),
             json!([claimed, ["the watchdog abandoned it"]]),
         ]
     );
-    assert!(stuck[1]["next"].as_str().unwrap().contains("only in C#"));
+    assert!(stuck[1]["next"].as_str().unwrap().contains("ReDriveAbandonedSagaAsync"));
     let listed = rows(run(&db, "", &["saga", "list", "--standing", "succeeded", "--standing", "failed"]));
     assert_eq!(listed.len(), 3);
     assert_eq!(rows(run(&db, "", &["saga", "list", "--state", "99"])).len(), 1);

@@ -279,7 +279,7 @@ async fn a_yes_does_not_cover_what_was_shown_as_refused(db: TestDatabase) {
         db.execute("UPDATE wh_outbox SET instance_id = NULL, lease_expiry = NULL").await;
         terminal.send("y");
         let done = terminal.finish().expect_status(3);
-        assert!(done.stdout.contains("not part of what you confirmed"), "{}", done.stdout);
+        assert!(done.stdout.contains("not included in the change you confirmed"), "{}", done.stdout);
         let schedule = async |id| state(&db, WorkTable::Outbox, id, "scheduled_for").await;
         assert_eq!(
             (schedule(free).await.as_deref(), schedule(held).await),

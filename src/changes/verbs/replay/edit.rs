@@ -56,8 +56,8 @@ impl Verb for Editing {
             let Some(known) = &item.facts else { continue };
             if known.facts.table == Some(WorkTable::Outbox) {
                 item.warnings.push(
-                    "receivers treat the new id as a different message, so one that handled the \
-                     original will also handle this one"
+                    "receivers treat the new id as a different message and will handle it even if they \
+                     already handled the original"
                         .to_owned(),
                 );
             }
@@ -66,8 +66,7 @@ impl Verb for Editing {
             }
             let places = self.changed.len();
             let places = if places == 1 { "1 place".to_owned() } else { format!("{places} places") };
-            item.effect =
-                format!("given up; a copy with a new id and the body edited in {places} {}", item.effect);
+            item.effect = format!("given up; a copy (new id, body edited in {places}) {}", item.effect);
         }
         Ok(planned)
     }
@@ -109,7 +108,7 @@ impl Editing {
         let given_up =
             dispositions::decide(tx, Decision::GiveUp, &[(letter, None)], disposition, entry).await?;
         let Some(left) = given_up.get(&letter.dead_letter_id) else {
-            return Err(Error::bug("the dead letter of an edited message could not be given up"));
+            return Err(Error::bug("could not mark the edited message's dead letter as given up"));
         };
         let operation = tx.operation_id();
         compared::check_dead_letters(tx, operation, vec![(ordinal, left.state.clone())]).await?;
@@ -135,8 +134,7 @@ pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRul
     for item in planned {
         let Some(known) = &item.facts else { continue };
         if known.facts.table == Some(WorkTable::Perspective) {
-            let message =
-                "a projection row has no body of its own; it applies its event, which can't be edited";
+            let message = "a projection row only references an event, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && known.facts.table == Some(WorkTable::Inbox) {
             let message =
@@ -146,7 +144,7 @@ pub fn object_to_uneditable(planned: &mut [Planned<Item>], recovery: RecoveryRul
             let message = "its body exists only in the event store, and events can't be edited";
             item.objections.push(Objection::new("no-body", message));
         } else if recovery.follows_message && known.facts.details.event.is_some() {
-            let message = "its event is in the event store and the service would store the edited one too, so \
+            let message = "the service would store the edited event alongside the original, so \
              projections would apply both";
             item.objections.push(Objection::new("event-stored", message));
         }

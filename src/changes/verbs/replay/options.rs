@@ -38,7 +38,7 @@ overrides! {
 #[derive(Args, Clone, Copy, Debug, Serialize, Deserialize)]
 #[command(next_help_heading = "Replay")]
 pub struct Options {
-    /// The filter's `--table`, which picks one dead letter of a message that is dead in several tables.
+    /// The filter's `--table`, which picks one dead letter if a message has dead letters from several tables.
     #[arg(skip)]
     pub table: Option<SourceTable>,
     /// Whether the selection is a filter that does not explicitly ask for dead letters held by a person.

@@ -387,7 +387,7 @@ impl Item {
     fn effect(&self) -> String {
         let facts = &self.facts;
         let mut effect = match facts.table {
-            _ if facts.handed_over => "goes to the service, which requeues it automatically".to_owned(),
+            _ if facts.handed_over => "will be requeued automatically by the service".to_owned(),
             Some(WorkTable::Outbox) if facts.stream_id.is_some() => {
                 format!("returns to the outbox, {}", facts.place.phrase())
             }

@@ -57,9 +57,8 @@ pub fn replaying(parameters: &Value, settings: &Settings) -> Result<impl Verb + 
         if !sagas.iter().any(|saga| saga.name == name) {
             let message =
                 format!("the plan checked {name} sagas, but the current configuration doesn't define them");
-            return Err(Error::config(message).hint(format!(
-                "add the [saga.{name}] section that was used for the plan to the configuration file"
-            )));
+            return Err(Error::config(message)
+                .hint(format!("add the plan's original [saga.{name}] section to the configuration file")));
         }
     }
     Replaying::new(options, settings)
@@ -133,7 +132,7 @@ impl Verb for Replaying {
         let wait = exact(longest_wait(count as u64));
         for item in planned.iter_mut().filter(|item| handed_over(item)) {
             item.warnings.push(format!(
-                "the service will requeue it within {wait} unless it is busy, behind any messages \
+                "unless the service is busy, it will requeue the message within {wait}, behind any others \
                  waiting in its stream"
             ));
         }

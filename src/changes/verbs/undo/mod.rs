@@ -93,18 +93,18 @@ impl Options {
 fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
     let (why, instead) = match action {
         Action::Purge => (
-            "deleted dead letters are restored with a separate command",
+            "there is a separate command for restoring dead letters",
             format!("run {} to restore them from the audit log", command!("dlq restore {id}")),
         ),
         Action::Erase => {
             ("no copy was kept", format!("{} shows what was erased", command!("audit show {id}")))
         }
         Action::Restore => (
-            "it restored finished dead letters, which are removed with a purge",
+            "only a purge can remove the finished dead letters it restored",
             format!("delete them again with {}", command!("dlq purge --older-than ..")),
         ),
         Action::Undo => (
-            "it is itself an undo",
+            "it is an undo operation",
             undone_operation(parameters).map_or_else(
                 || format!("{} shows what was done", command!("audit list")),
                 |first| {
@@ -114,7 +114,7 @@ fn cannot_undo(action: Action, id: Uuid, parameters: &Value) -> Error {
             ),
         ),
         Action::Compensate | Action::Complete | Action::Reconcile => (
-            "the changes were made by the service, and whizbang doesn't know how to reverse them",
+            "the service made the changes, and whizbang can't reverse them",
             format!("{} shows what was done", command!("audit show {id}")),
         ),
         Action::Policy => (

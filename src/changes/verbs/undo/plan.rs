@@ -168,11 +168,11 @@ async fn warn_of_what_stays(
     let rewinds = undo::rewinds(tx, operation, &projections).await?;
     for item in planned {
         if item.facts.as_ref().is_some_and(|item| rewinds.contains(&item.done.ordinal)) {
-            item.warnings.push("its projection will still rewind to its event".to_owned());
+            item.warnings.push("the projection will still rewind to this event".to_owned());
         }
         if item.facts.as_ref().is_some_and(|item| added.contains(&item.done.ordinal)) {
             item.warnings.push(
-                "its event stays in the event store, where the service added it when the message was requeued"
+                "the event that the service stored when it requeued the message stays in the event store"
                     .to_owned(),
             );
         }
@@ -317,9 +317,9 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options
             };
             format!("{schedule}, as before the {action}")
         }
-        UndoMethod::PutBack => format!("returned to the {table} and its dead letter removed"),
+        UndoMethod::PutBack => format!("returned to the {table}; dead letter removed"),
         UndoMethod::TakeOut if done.handed_over => {
-            "withdrawn from the service and its dead letter restored".to_owned()
+            "withdrawn from the service; dead letter restored".to_owned()
         }
         UndoMethod::TakeOut | UndoMethod::Unsend if letter_here => {
             let what = if options.method == UndoMethod::Unsend {
@@ -327,12 +327,10 @@ fn effect(done: &DoneItem, table: WorkTable, letter_here: bool, options: Options
             } else {
                 String::new()
             };
-            format!("{what}removed from the {table} and its dead letter restored")
+            format!("{what}removed from the {table}; dead letter restored")
         }
         UndoMethod::TakeOut | UndoMethod::Unsend => {
-            format!(
-                "removed from the {table} and its dead letter recreated, because the service had deleted it"
-            )
+            format!("removed from the {table}; dead letter recreated because the service had deleted it")
         }
         UndoMethod::Letter => format!("dead letter restored to its state before the {action}"),
         UndoMethod::Remove => "dead letter removed".to_owned(),

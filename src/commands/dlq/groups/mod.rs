@@ -253,7 +253,7 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
         .shows(|line| line.letters.as_ref().map(verdicts).filter(|text| !text.is_empty()).into()),
         Column::new(
             "needs_you",
-            "number of dead letters that need a decision because no operator has made one and the service won't recover them automatically",
+            "number of dead letters that are waiting for an operator's decision because the service won't recover them automatically",
         )
         .labelled("To decide")
         .right()

@@ -124,7 +124,7 @@ impl Board {
     pub fn record(&mut self, entry: Row, undone: Option<Uuid>) {
         if self.log().is_empty() {
             let heading =
-                Row { id: "log".to_owned(), text: "Commands that you ran here".to_owned(), ..Row::default() };
+                Row { id: "log".to_owned(), text: "Commands run this session".to_owned(), ..Row::default() };
             self.first.sections.push(Section { expanded: true, ..Section::new(Band::Log, heading) });
         }
         let Some(log) = self.first.sections.last_mut() else { return };
@@ -225,7 +225,7 @@ impl Board {
         match (binding.offer)(&self.chosen()) {
             Some(offer) => self.start(&Command::new(offer.command).arguments()),
             None if self.page().selection().is_some_and(|line| line.row().gone) => {
-                self.refuse("This row is no longer there.")
+                self.refuse("This row is no longer listed.")
             }
             None if self.page().selection().is_some_and(|line| line.section.is_loading()) => {
                 self.refuse("This list is still loading.")
@@ -236,16 +236,14 @@ impl Board {
 
     /// Runs a command line, or first asks for its reason.
     fn start(&mut self, line: &str) -> Action {
-        let Some(mut words) = shlex::split(line) else { return self.refuse("A quote is not closed.") };
+        let Some(mut words) = shlex::split(line) else { return self.refuse("Missing closing quote.") };
         if words.first().is_some_and(|word| NAMES.contains(&word.as_str())) {
             words.remove(0);
         }
         self.mode = Mode::List;
         let Some(command) = catalog::find(&words.join(" ")) else {
-            return self.refuse(&format!(
-                "`{}` doesn't start with a command. `help all` lists them.",
-                words.join(" ")
-            ));
+            return self
+                .refuse(&format!("Unknown command `{}`. Run `help all` to list commands.", words.join(" ")));
         };
         if self.read_only && !is_read_only(line) {
             return self.refuse("This screen is read-only.");
@@ -264,7 +262,7 @@ impl Board {
             typed.clone_into(&mut self.reason);
         }
         if self.reason.is_empty() {
-            return self.refuse("A change needs a reason. It is saved in the audit log.");
+            return self.refuse("Enter a reason for this change, for the audit log.");
         }
         self.mode = Mode::List;
         let end_of_flags = words.iter().position(|word| word == "--").unwrap_or(words.len());

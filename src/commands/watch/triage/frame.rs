@@ -29,12 +29,12 @@ const CHARTED: usize = 16;
 
 const NAVIGATION: [(&str, &str); 8] = [
     ("j k g G", "move down, up, to the top, to the bottom (or use the arrow keys)"),
-    ("Enter", "open a row, or show all rows of a heading"),
+    ("Enter", "open a row, or expand a heading"),
     ("Esc", "clear the marks or the filter, or go back"),
     ("Space", "mark a row; on a heading, mark all its rows"),
     ("Tab", "scroll the details"),
     ("/", "filter the rows"),
-    (":", "edit the row's command, or type any other"),
+    (":", "edit the row's command, or type your own"),
     ("q", "quit and print the log"),
 ];
 
@@ -213,7 +213,7 @@ fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> Paragraph<'st
     };
     let title = truncate_width(&escape_terminal(&title), usize::from(width)).into_owned();
     let hint = match board.mode {
-        Mode::Details(_) => Some(" j k scroll, Tab returns "),
+        Mode::Details(_) => Some(" j/k scroll, Tab go back "),
         _ => (lines.len() >= usize::from(height)).then_some(" Tab for more "),
     };
     let block = Block::new().borders(Borders::TOP).border_style(style).title(Span::styled(title, style));
@@ -236,7 +236,7 @@ fn help() -> Vec<Text<'static>> {
     let commands = BINDINGS.iter().map(|binding| (binding.key.to_string(), binding.help));
     let keys = NAVIGATION.iter().map(|(key, what)| ((*key).to_owned(), *what)).chain(commands);
     let keys = keys.map(|(key, what)| Text::from(vec![format!("{key:>8}  ").bold(), what.into()]));
-    let safety = "A key runs the ordinary command, which shows a preview and asks before it acts.";
+    let safety = "Each key runs the regular command, with a preview and a confirmation prompt.";
     keys.chain([Text::default(), plain(safety)]).collect()
 }
 

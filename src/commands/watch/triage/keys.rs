@@ -31,7 +31,7 @@ impl Offer {
         match self.label {
             "replay" => "replay: run them again",
             "retry" => "retry: run them now",
-            "promote" => "promote: move them to the dead letters, so that other messages can run",
+            "promote" => "promote: dead-letter them so that other messages can run",
             "hold" => "hold: keep them for later",
             "park" => "park: pause them until you unpark them",
             "give up" => "give up: never run them",
@@ -69,7 +69,7 @@ pub const BINDINGS: [Binding; 9] = [
     },
     Binding {
         key: 'd',
-        help: "promote: move messages to the dead letters, so that others can run",
+        help: "promote: dead-letter messages so that others can run",
         works_on: "queued messages",
         remedy: Some("promote"),
         offer: |chosen| chosen.messages("promote"),
@@ -126,7 +126,7 @@ pub const BINDINGS: [Binding; 9] = [
     },
     Binding {
         key: 'm',
-        help: "print a report on a message, for a ticket",
+        help: "print a message report for a ticket",
         works_on: "a single message or dead letter",
         remedy: None,
         offer: |chosen| match chosen.targets[..] {

@@ -276,7 +276,7 @@ impl Definition {
                 None if self.complete.is_some() => Proposal::Make(Repair::Complete),
                 None => human("all of its steps are done, but no completion is configured for it"),
                 Some(Answer::NotDurable) => compensate(),
-                Some(_) => human("an effect was applied more than once, or that can't be ruled out"),
+                Some(_) => human("an effect was, or may have been, applied more than once"),
             },
         }
     }

@@ -147,9 +147,9 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
         )
         .hint(match (target.effective_sslmode(), &target.server.host.value) {
             (SslMode::Disable, Host::Tcp(_)) => {
-                "try sslmode=require, or ask for an entry for this user, database and address"
+                "try sslmode=require, or ask a DBA to add an entry for this user, database and address"
             }
-            _ => "ask for an entry for this user, database and address",
+            _ => "ask a DBA to add an entry for this user, database and address",
         }),
         "28000" if message.contains("client certificate") => {
             explanation("the server requires a client certificate")
@@ -160,7 +160,7 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
             user.value
         ))
         .hint("run as that user, or connect over TCP with a password"),
-        "28000" => explanation(format!("the server does not let user {} log in", user.value))
+        "28000" => explanation(format!("user {} is not allowed to log in", user.value))
             .hint(format!("check the user, which came from {}", user.origin)),
         "3D000" => explanation(format!("database {} does not exist", target.database.value))
             .hint(format!("check the database, which came from {}", target.database.origin)),
@@ -181,7 +181,7 @@ fn from_server(target: &ConnectTarget, sqlstate: &str, message: &str) -> Explana
         }
         // PgBouncer uses this code for all of its refusals.
         "08P01" if message.contains("no such database") => {
-            explanation("the pooler does not know the database")
+            explanation("the pooler does not recognize the database")
                 .hint(format!("check the database, which came from {}", target.database.origin))
         }
         "08P01" if message.contains("no such user") || message.contains("password authentication failed") => {

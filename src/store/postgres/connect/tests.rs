@@ -58,7 +58,7 @@ async fn each_refusal_of_a_server_has_a_message_and_a_hint_of_its_own() {
     let mut messages = std::collections::HashSet::new();
     for (sqlstate, message, expected) in [
         ("28P01", "password authentication failed for user \"ann\"", "authentication failed for user ann"),
-        ("28000", "role \"ann\" does not exist", "the server does not let user ann log in"),
+        ("28000", "role \"ann\" does not exist", "user ann is not allowed to log in"),
         ("28000", "no pg_hba.conf entry for host \"::1\", user \"ann\"", "pg_hba.conf does not allow"),
         ("28000", "connection requires a valid client certificate", "requires a client certificate"),
         ("28000", "Peer authentication failed for user \"ann\"", "the current OS user"),
@@ -68,7 +68,7 @@ async fn each_refusal_of_a_server_has_a_message_and_a_hint_of_its_own() {
         ("57P03", "the database system is shutting down", "is shutting down"),
         ("57P01", "terminating connection due to administrator command", "ended the session"),
         ("42501", "permission denied for database \"x\"", "is not allowed to connect to database x"),
-        ("08P01", "no such database: x", "the pooler does not know the database"),
+        ("08P01", "no such database: x", "the pooler does not recognize the database"),
         ("08P01", "unsupported startup parameter: options", "the pooler rejected a session setting"),
         ("42704", "unrecognized configuration parameter \"x\"", "the server rejected a session setting"),
     ] {

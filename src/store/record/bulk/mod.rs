@@ -347,7 +347,7 @@ pub async fn keep_members(tx: &mut AuditedTx<'_>, kept: &[(Option<WorkTable>, Uu
         .map(|(table, id)| (table.map(WorkTable::wh_name).unwrap_or_default().to_owned(), *id))
         .unzip();
     let drop = statement(DROP_OTHERS).bind(tx.operation_id()).bind(ids).bind(tables);
-    tx.execute("leave out what was not confirmed", drop).await
+    tx.execute("exclude the unconfirmed items", drop).await
 }
 
 /// The statement that stores the members, unless they are explicit ids.

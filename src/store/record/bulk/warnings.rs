@@ -79,7 +79,7 @@ pub async fn warnings(tx: &mut AuditedTx<'_>) -> Result<Warnings> {
     let live: Vec<Uuid> = instances::live(tx).await?.into_iter().collect();
     if let (Some(newest), false) = (promotion::generation(tx).await?, live.is_empty()) {
         let old = statement(OLD_INSTANCES).bind(live).bind(newest.clone());
-        let old: Vec<Uuid> = tx.ids("read the generations of the instances", old).await?;
+        let old: Vec<Uuid> = tx.ids("read the instances' generations", old).await?;
         if !old.is_empty() {
             let count = i64::try_from(old.len()).unwrap_or(i64::MAX);
             warnings.push((

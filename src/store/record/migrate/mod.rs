@@ -254,7 +254,7 @@ fn migration_failure(error: MigrateError) -> Error {
             failure(&format!("apply migration {version}"), error)
         }
         MigrateError::Execute(error) => failure("apply the migrations", error),
-        other => Error::schema("the migrations of schema whizbang_operator cannot continue")
+        other => Error::schema("could not migrate schema whizbang_operator")
             .hint(format!("run {}", command!("migrate status")))
             .because(other),
     }

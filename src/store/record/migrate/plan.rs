@@ -35,7 +35,7 @@ pub fn script(status: &Status, stand_alone: Option<&StandAlone>) -> Result<Strin
         Some((Task::TakeOver(from), schema)) => Some((
             Some(*from),
             format!(
-                "-- The Whizbang schema of an earlier version, which keeps its data.\nSET LOCAL search_path = {schema}, pg_temp;\n{NO_SERVICE}"
+                "-- Upgrade an older Whizbang schema, keeping its data.\nSET LOCAL search_path = {schema}, pg_temp;\n{NO_SERVICE}"
             ),
         )),
         Some((Task::Refuse { why, .. }, _)) => {

@@ -174,7 +174,7 @@ async fn projections(tx: &mut ReadTx<'_>, trace: &MessageTrace) -> Result<Vec<Uu
     let Some(event) = trace.event.as_ref().filter(|event| event.event_id == trace.message_id) else {
         return Ok(Vec::new());
     };
-    let (doing, stream, id) = ("find the projections of the event", event.stream_id, event.event_id);
+    let (doing, stream, id) = ("find the event's projections", event.stream_id, event.event_id);
     let find = statement(PROJECTIONS).bind(stream).bind(id);
     let mut ids: BTreeSet<Uuid> = tx.ids(doing, find).await?;
     if tx.capabilities().dead_letters() {
@@ -214,7 +214,7 @@ pub async fn of_operation(tx: &mut ReadTx<'_>, operation: Uuid, limit: i64) -> R
         return Ok(Vec::new());
     }
     let find = statement(MESSAGES_OF).bind(operation).bind(limit);
-    tx.ids("find the messages of the operation", find).await
+    tx.ids("find the operation's messages", find).await
 }
 
 pub struct FoundBody {

@@ -86,7 +86,7 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga, items: It
                 found.whole = false;
                 found.left_out.push(format!("messages beyond the first {MOST}"));
             }
-            found.left_out.push("events of streams that no longer have a matching message".to_owned());
+            found.left_out.push("events in streams that no longer have a matching message".to_owned());
             let (ids, mut streams): (Vec<Uuid>, Vec<Uuid>) = matches.messages.into_iter().unzip();
             streams.sort_unstable();
             streams.dedup();
@@ -103,7 +103,7 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga, items: It
         let more = tables.streams(tx, &saga.saga_id, limit + 1, items == Items::FirstInTrouble).await?;
         if more.len() as i64 > limit {
             found.whole = false;
-            found.left_out.push(format!("the messages of items beyond the first {limit}"));
+            found.left_out.push(format!("messages for items beyond the first {limit}"));
         }
         with_items.extend(more.into_iter().take(limit as usize));
     }
@@ -119,7 +119,7 @@ pub async fn of(tx: &mut ReadTx<'_>, messages: &Messages, saga: &Saga, items: It
             None => of(EVENTS),
             Some(path) => of(EVENTS_WITH).bind(path).bind(saga.saga_id.clone()),
         };
-        found.events = tx.rows("read the events of the saga", events).await?;
+        found.events = tx.rows("read the saga's events", events).await?;
         if found.events.len() as i64 > MOST {
             found.events.truncate(MOST as usize);
             found.left_out.push(format!("events older than the newest {MOST}"));

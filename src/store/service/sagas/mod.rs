@@ -143,8 +143,8 @@ pub async fn steps(tx: &mut ReadTx<'_>, definition: &Definition, saga_id: &str) 
     let query = ConfiguredQuery { sql, arguments, limit: MOST_STEPS, timeout: definition.timeout };
     let rows = configured::rows(tx, &format!("read the steps of {}", definition.name), query).await?;
     let nameless = || {
-        Error::config(format!("the steps of saga.{} include a row without a step", definition.name))
-            .hint("let the query name the column of the step, as in `SELECT name AS step, ..`")
+        Error::config(format!("the steps query for saga.{} returned a row with no step", definition.name))
+            .hint("give the step column an alias, as in `SELECT name AS step, ..`")
     };
     rows.into_iter().map(|row| Step::read(row).ok_or_else(nameless)).collect::<Result<_>>().map(Some)
 }
@@ -203,8 +203,8 @@ fn read(definition: &Definition, row: Row) -> Result<Saga> {
     let progress = definition.is_of_library().then(|| Progress::of(&row).sentence(None));
     let saga = Saga::read(row).map(|saga| Saga { progress: progress.or(saga.progress), ..saga });
     saga.ok_or_else(|| {
-        Error::config(format!("the query of saga.{} has no column saga_id", definition.name))
-            .hint("let it name the column of the id, as in `SELECT id AS saga_id, ..`")
+        Error::config(format!("the saga.{} query has no saga_id column", definition.name))
+            .hint("give the id column an alias, as in `SELECT id AS saga_id, ..`")
     })
 }
 

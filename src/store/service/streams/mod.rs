@@ -325,7 +325,7 @@ async fn examine_stream(
         let Some([_, found]) = within_limit(scanned)? else {
             for table in [table].into_iter().chain(scans.map(|(table, _)| table)) {
                 examined.gaps.push(format!(
-                    "the search of the {table} timed out, so some messages of this stream may be missing"
+                    "searching the {table} timed out, so some of this stream's messages may be missing"
                 ));
                 if !examined.lanes.iter().any(|facts| facts.lane.table == table) {
                     let lane = Lane { table, perspective: None };

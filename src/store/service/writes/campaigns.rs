@@ -31,7 +31,7 @@ pub async fn release(tx: &mut AuditedTx<'_>, fingerprint: &str, stagger: i32, ex
     Err(Error::new(
         ExitStatus::Conflict,
         format!(
-            "the service can only release all {released} dead letters held for this error together, but \
+            "the service must release all {released} dead letters held for this error at once, but \
              only {expected} can be released; hold or give up the others"
         ),
     ))

@@ -117,7 +117,7 @@ pub async fn change_rows(
     items.retain(|item| changed.contains(&item.message_id));
     check_rows(tx, table, operation, items).await?;
     if linked::look(tx, &messages).await? != letters {
-        return Err(deviation("a dead letter of the message changed with it"));
+        return Err(deviation("one of the message's dead letters also changed"));
     }
     Ok(changed)
 }

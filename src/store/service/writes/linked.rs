@@ -32,7 +32,7 @@ pub async fn look(tx: &mut ReadTx<'_>, messages: &[Uuid]) -> Result<Vec<Value>> 
         return Ok(Vec::new());
     }
     let look = statement(LINKED).bind(messages.to_vec());
-    let images: Vec<Image> = tx.rows("read the other dead letters of the messages", look).await?;
+    let images: Vec<Image> = tx.rows("read the messages' other dead letters", look).await?;
     Ok(images.into_iter().map(|row| row.image.0).collect())
 }
 
@@ -46,7 +46,7 @@ pub async fn restore(tx: &mut AuditedTx<'_>, images: Vec<Value>) -> Result<Vec<U
     dead_letters::lock(tx, &letters, true).await?;
     let restored = statement(RELINKED)
         .bind(images.clone())
-        .update(tx, "restore the other dead letters of the messages", "wh_dead_letters", &DECIDED)
+        .update(tx, "restore the messages' other dead letters", "wh_dead_letters", &DECIDED)
         .await?;
     Ok(restored.into_iter().collect())
 }

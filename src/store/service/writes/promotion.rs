@@ -175,7 +175,7 @@ async fn attempt(
 ) -> Result<Result<(), String>> {
     let moved = tx.attempt(async |tx| {
         let call = call(tx, table, rows, generation);
-        let moved: Vec<Moved> = tx.rows("move the row to the dead letters", call).await?;
+        let moved: Vec<Moved> = tx.rows("dead-letter the row", call).await?;
         let expected: BTreeMap<_, _> = rows.ids.iter().zip(&rows.dead_letter_ids).collect();
         let as_expected =
             |row: &Moved| row.moved.is_some() && expected.get(&row.id).copied() == row.moved.as_ref();
@@ -215,7 +215,7 @@ pub async fn correct_texts(tx: &mut AuditedTx<'_>, dead_letter_ids: &[Uuid]) -> 
     statement(CORRECTED_TEXTS)
         .bind(operation)
         .bind(ids.clone())
-        .update(tx, "save the errors of the rows", "wh_dead_letters", &ERROR)
+        .update(tx, "save the rows' errors", "wh_dead_letters", &ERROR)
         .await
         .map(drop)
 }

@@ -77,7 +77,7 @@ struct StreamPartition {
 /// Infers the service's partition count from its current streams. Fails with schema (7) if they do not reveal it.
 pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     let look = statement(PARTITIONS);
-    let samples: Vec<StreamPartition> = tx.rows("read the partitions of the streams", look).await?;
+    let samples: Vec<StreamPartition> = tx.rows("read the streams' partitions", look).await?;
     let samples: Vec<(i32, i32)> =
         samples.into_iter().map(|sample| (sample.hash, sample.partition_number)).collect();
     partitions::count(&samples).ok_or_else(|| {
@@ -165,7 +165,7 @@ async fn place(tx: &mut AuditedTx<'_>, replays: &[Replayed]) -> Result<()> {
         (one.message_id, given)
     };
     rows::named(replays.iter().map(given))
-        .update(tx, "set the order of the messages", "wh_outbox", &["created_at", "emission_position"])
+        .update(tx, "set the message order", "wh_outbox", &["created_at", "emission_position"])
         .await?;
     Ok(())
 }

@@ -66,7 +66,7 @@ pub(in crate::store) async fn reserve(
         .bind(locked.into_iter().collect::<Vec<_>>())
         .bind(entry.actor.to_owned())
         .bind(entry.text.to_owned());
-    let reserved: Vec<Reserved> = tx.rows("save the state of the dead letters", keep).await?;
+    let reserved: Vec<Reserved> = tx.rows("save the dead letters' state", keep).await?;
     let hold = |one: &Reserved| {
         let held = json!({
             "recovery_status": RecoveryStatus::HELD.as_i32(),

@@ -84,7 +84,7 @@ pub async fn give_state(
         .bind(scheduled_for.to_vec())
         .insert(
             tx,
-            "set the state of the rows",
+            "set the rows' state",
             "wh_inbox_state",
             &Columns::Recorded(columns.map(str::to_owned).into()),
         )

@@ -57,7 +57,7 @@ impl AuditedTx<'_> {
             None => self.trust.give(),
             Some(wrong) => {
                 let message = format!(
-                    "the schema has objects that this version doesn't know, and in a trial run {wrong}"
+                    "the schema has objects that this version doesn't recognize, and a trial run failed: {wrong}"
                 );
                 return Err(Error::schema(message)
                     .hint(format!(
@@ -135,7 +135,7 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
     let row = statement(ROW).bind(message);
     let RowImage { image: before } = tx.row("read the row", row).await?;
     if !done(tx, to_dead_letters(first, message)).await? {
-        return Ok(Some("a row was not moved to the dead letters".to_owned()));
+        return Ok(Some("a row was not dead-lettered".to_owned()));
     }
     let recover = if follows { RECOVER_IN_STORE } else { RECOVER };
     if !done(tx, statement(recover).bind(first)).await? {
@@ -157,7 +157,7 @@ async fn moved_and_recovered(tx: &mut ReadTx<'_>) -> Result<Option<String>> {
         return Ok(Some(format!("a recovered message had a different {changed}")));
     }
     if !done(tx, to_dead_letters(second, message)).await? {
-        return Ok(Some("a recovered message was not moved to the dead letters again".to_owned()));
+        return Ok(Some("a recovered message was not dead-lettered again".to_owned()));
     }
     let superseded = look(tx, first).await?;
     let (is, expected) = (

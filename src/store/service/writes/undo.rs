@@ -175,7 +175,8 @@ pub async fn put_back(
     if removed.len() != inserted.len() {
         return Err(Error::bug("a message was requeued, but its dead letter could not be removed"));
     }
-    let others: Vec<LinkedImage> = tx.rows("check what the change settled", others(&inserted)).await?;
+    let others: Vec<LinkedImage> =
+        tx.rows("find the dead letters that the change settled", others(&inserted)).await?;
     linked::restore(tx, others.into_iter().map(|other| other.image.0).collect()).await?;
     let items = items.iter().filter(|(_, message, _)| inserted.contains(message));
     let items =

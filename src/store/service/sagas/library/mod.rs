@@ -222,11 +222,11 @@ impl Tables {
         in_trouble: bool,
     ) -> Result<Vec<Uuid>> {
         let find = self.statement(tx, STREAMS).bind(saga_id.to_owned()).bind(limit).bind(in_trouble);
-        tx.ids("look for the messages of the saga's items", find).await
+        tx.ids("find messages for the saga's items", find).await
     }
 
     pub async fn owners(&self, tx: &mut ReadTx<'_>, streams: Vec<Uuid>) -> Result<Vec<Owner>> {
-        tx.rows("look for the sagas of the messages", self.statement(tx, OWNERS).bind(streams)).await
+        tx.rows("find the messages' sagas", self.statement(tx, OWNERS).bind(streams)).await
     }
 }
 
