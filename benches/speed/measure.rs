@@ -209,8 +209,7 @@ pub fn time(command: &mut Command) -> Result<Duration> {
     if output.status.success() {
         return Ok(elapsed);
     }
-    let text = String::from_utf8_lossy(&output.stderr).into_owned();
-    bail!("{}", text.lines().next().unwrap_or("failed without a word"))
+    bail!("{}: {}", output.status, String::from_utf8_lossy(&output.stderr).trim_end())
 }
 
 pub fn median(mut times: Vec<Duration>) -> Duration {

@@ -42,6 +42,16 @@ SELECT CASE m.source WHEN 'wh_outbox' THEN m.id ELSE m.event_id END, m.stream_id
 FROM messages AS m
 WHERE (m.source = 'wh_outbox' AND m.i % 2 = 0) OR m.source = 'wh_perspective_events';
 
+-- A projection's dead letter is refused if its event has no body.
+DO $$
+BEGIN
+    IF to_regclass('wh_event_body') IS NOT NULL THEN
+        INSERT INTO wh_event_body (event_id, event_data, metadata)
+        SELECT m.event_id, '{}', '{}' FROM messages AS m WHERE m.source = 'wh_perspective_events'
+        ON CONFLICT DO NOTHING;
+    END IF;
+END $$;
+
 INSERT INTO wh_message_deduplication (message_id, first_seen_at)
 SELECT m.id, m.at FROM messages AS m WHERE m.source = 'wh_inbox';
 

@@ -212,7 +212,7 @@ pub static KIND: Kind<InService<ErrorLine>> = Kind {
     doc: "Dead letters that share one error",
     columns: &[
         InService::SERVICE,
-        Column::new("signature", "error signature, for use with `--signature`; null if there is no usable error text, which `--signature none` selects")
+        Column::new("signature", "error signature, for use with `--signature`; null if there is no usable error text (match these with `--signature none`)")
             .shows(|line| (line.short || line.signature.is_some()).then(|| ErrorGroupKey(line.signature).to_string()).into()),
         Column::new("count", "number of dead letters that match the filter").right()
             .shows(|line| line.letters.as_ref().map_or(0, |group| group.count).into()),

@@ -455,7 +455,7 @@ impl Store {
             reserve::give_back_claimed(tx, &claim.ordinals).await?;
             let outcomes = work(tx, &claim).await?;
             if outcomes.len() != claim.ids.len() {
-                return Err(Error::bug("a chunk lost an item"));
+                return Err(Error::bug("an item is missing from the chunk's results"));
             }
             let settled = claim.ordinals.into_iter().zip(outcomes);
             let (ordinals, outcomes): (Vec<i32>, Vec<Outcome>) =
