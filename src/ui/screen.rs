@@ -5,8 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crossterm::event::{self, Event, EventStream, KeyCode, KeyEvent, KeyEventKind, KeyModifiers};
-use crossterm::terminal::{self, EnterAlternateScreen, LeaveAlternateScreen};
-use crossterm::{cursor, execute};
+use crossterm::terminal::{
+    self, BeginSynchronizedUpdate, EndSynchronizedUpdate, EnterAlternateScreen, LeaveAlternateScreen,
+};
+use crossterm::{cursor, execute, queue};
 use futures_util::StreamExt;
 use ratatui::backend::CrosstermBackend;
 use ratatui::style::Color;
@@ -47,14 +49,16 @@ impl Screen {
         terminal::size().unwrap_or((80, 24))
     }
 
+    /// Draws one frame as a synchronized update, so that the selection never appears next to another row's remedies.
     pub fn draw(&mut self, draw: impl FnOnce(&mut Frame<'_>)) -> Result<()> {
+        queue!(io::stdout(), BeginSynchronizedUpdate).map_err(failure)?;
         let drawn = self.terminal.draw(|frame| {
             draw(frame);
             if !self.colour {
                 frame.buffer_mut().content.iter_mut().for_each(|cell| cell.fg = Color::Reset);
             }
         });
-        drawn.map(drop).map_err(failure)
+        drawn.and_then(|_| execute!(io::stdout(), EndSynchronizedUpdate)).map_err(failure)
     }
 
     /// Returns `None` for other events, such as a resize.
@@ -117,7 +121,7 @@ impl Drop for Keyboard {
 
 /// Restores the terminal. It is safe to call this twice.
 fn leave() {
-    let _ = execute!(io::stdout(), LeaveAlternateScreen, cursor::Show);
+    let _ = execute!(io::stdout(), EndSynchronizedUpdate, LeaveAlternateScreen, cursor::Show);
     let _ = terminal::disable_raw_mode();
 }
 

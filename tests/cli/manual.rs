@@ -309,11 +309,13 @@ fn every_page_with_examples_is_tested() {
     }
 }
 
-/// The words in the picture, without the numbers and ids, most of which depend on the clock.
+/// The words in the picture, without those that depend on the clock: numbers, ids and "just now".
 fn text_of(svg: &str) -> Vec<String> {
     let parts = svg.split('<').skip(1).filter(|part| part.starts_with("tspan") || part.starts_with("/tspan"));
     let text: String = parts.filter_map(|part| part.split_once('>')).map(|(_, text)| text).collect();
-    let is_word = |word: &&str| word.len() > 3 && word.chars().all(|letter| letter.is_ascii_alphabetic());
+    let is_word = |word: &&str| {
+        word.len() > 3 && *word != "just" && word.chars().all(|letter| letter.is_ascii_alphabetic())
+    };
     let words: std::collections::BTreeSet<&str> = text.split_whitespace().filter(is_word).collect();
     words.into_iter().map(str::to_owned).collect()
 }
@@ -327,7 +329,9 @@ fn the_picture_shows_what_the_program_prints() {
     let mut terminal = program.args(["watch", "--every", "1h"]).spawn_on_terminal_of(30, 100);
     terminal.wait_for("all lists", |screen| screen.contains("PayOutSellers") && !screen.contains("loading"));
     terminal.send("jjjj");
-    terminal.wait_for("the remedies", |screen| screen.contains("d  promote") && screen.contains("q quit"));
+    terminal.wait_for("the remedies of the first stuck stream", |screen| {
+        screen.contains(">   PayOutSellers") && screen.contains("retry --break-at-most-once")
+    });
     let svg = anstyle_svg::Term::new().render_svg(&terminal.picture());
     let picture = root().join("docs/triage.svg");
     if blesses() {

@@ -16,6 +16,10 @@ use super::command::{Output, exit_code};
 
 const LIMIT: Duration = Duration::from_secs(30);
 
+/// The escape sequences around a synchronized update.
+const BEGIN_FRAME: &[u8] = b"\x1b[?2026h";
+const END_FRAME: &[u8] = b"\x1b[?2026l";
+
 /// A program on a terminal. Killed when dropped.
 pub struct Terminal {
     child: Child,
@@ -28,8 +32,30 @@ pub struct Terminal {
 
 struct Screen {
     bytes: Vec<u8>,
+    /// How many of the bytes the emulator has processed.
+    drawn: usize,
     emulator: vt100::Parser,
     ended: bool,
+}
+
+impl Screen {
+    fn new(rows: u16, columns: u16) -> Self {
+        Self { bytes: Vec::new(), drawn: 0, emulator: vt100::Parser::new(rows, columns, 0), ended: false }
+    }
+
+    /// Holds back an unfinished frame, as a real terminal does, so that no test sees half of one.
+    fn receive(&mut self, bytes: &[u8]) {
+        self.bytes.extend_from_slice(bytes);
+        // An earlier read may have ended inside an escape sequence.
+        let from = self.drawn.saturating_sub(BEGIN_FRAME.len());
+        let last = |mark: &[u8]| self.bytes[from..].windows(mark.len()).rposition(|part| part == mark);
+        let complete = match last(BEGIN_FRAME) {
+            Some(begin) if last(END_FRAME) < Some(begin) => self.drawn.max(from + begin),
+            _ => self.bytes.len(),
+        };
+        self.emulator.process(&self.bytes[self.drawn..complete]);
+        self.drawn = complete;
+    }
 }
 
 impl Terminal {
@@ -46,9 +72,7 @@ impl Terminal {
         drop(command);
         let keyboard = File::from(pair.master);
         let mut output = keyboard.try_clone().unwrap();
-        let screen =
-            Screen { bytes: Vec::new(), emulator: vt100::Parser::new(rows, columns, 0), ended: false };
-        let screen = Arc::new((Mutex::new(screen), Condvar::new()));
+        let screen = Arc::new((Mutex::new(Screen::new(rows, columns)), Condvar::new()));
         let shared = Arc::clone(&screen);
         thread::spawn(move || {
             let mut buffer = [0; 4096];
@@ -56,8 +80,7 @@ impl Terminal {
                 // Linux reports the end as EIO.
                 let length = output.read(&mut buffer).unwrap_or(0);
                 let mut screen = shared.0.lock().unwrap();
-                screen.bytes.extend_from_slice(&buffer[..length]);
-                screen.emulator.process(&buffer[..length]);
+                screen.receive(&buffer[..length]);
                 screen.ended = length == 0;
                 shared.1.notify_all();
                 if length == 0 {
@@ -197,4 +220,19 @@ fn talks_with_a_program_that_asks() {
     terminal.expect("<ada>");
     let output = terminal.finish();
     assert_eq!((output.status, output.stdout.as_str()), (3, "name? ada\n<ada>\n"));
+}
+
+#[test]
+fn a_frame_appears_whole_however_it_is_split() {
+    let frame = |text: &str| [BEGIN_FRAME, b"\r", text.as_bytes(), END_FRAME].concat();
+    let output = [frame("old"), frame("new")].concat();
+    for size in 1..=output.len() {
+        let mut screen = Screen::new(1, 10);
+        for part in output.chunks(size) {
+            screen.receive(part);
+            let shown = screen.emulator.screen().contents();
+            assert!(["", "old", "new"].contains(&shown.as_str()), "{shown:?} in parts of {size}");
+        }
+        assert_eq!(screen.emulator.screen().contents(), "new");
+    }
 }
