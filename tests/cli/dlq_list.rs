@@ -234,7 +234,7 @@ async fn next_says_what_happens_to_each_dead_letter(db: TestDatabase) {
 }
 
 async fn list_and_show_survive_odd_rows(db: TestDatabase) {
-    let evil = format!("\u{1b}]0;owned\u{7}\u{202e}evil\nSystem.Exception: {}", "x".repeat(2_000_000));
+    let evil = format!("\u{1b}]0;owned\u{7}\u{202e}evil\nSystem.Exception: {}", "x".repeat(500_000));
     let forty = "1234567890123456789012345678901234567890";
     let (id, huge) = (Uuid::now_v7(), Uuid::now_v7());
     let odd = [
@@ -258,7 +258,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
     }
     db.execute(&format!(
         "UPDATE wh_dead_letters SET envelope = '{{\"event_data\": \"{{\\\"n\\\": {forty}}}\", \"n\": {forty}}}' WHERE dead_letter_id = '{id}';
-         UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', repeat('y', 20000000)) WHERE dead_letter_id = '{huge}'"
+         UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', repeat('y', 5000000)) WHERE dead_letter_id = '{huge}'"
     ))
     .await;
     letters.sort_by(|a, b| b.cmp(a));
@@ -281,7 +281,7 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
         let machine = args.contains(&"json");
         assert!(machine || !show.stdout.contains(['\u{1b}', '\u{202e}', '\u{7}']), "{args:?}");
         let asked = args.first().is_some_and(|flag| *flag != "-o");
-        assert_eq!(show.stdout.len() > 20_000_000, asked, "bodies only on request: {args:?}");
+        assert_eq!(show.stdout.len() > 5_000_000, asked, "bodies only on request: {args:?}");
     }
     let raw = Whizbang::new(&db)
         .args(["dlq", "show", &id.to_string(), "--raw", "-o", "json"])

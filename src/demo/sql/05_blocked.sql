@@ -60,6 +60,9 @@ SELECT process_inbox_failures(
     now() - interval '1 second' * pg_temp.pick('since' || n, 110))
 FROM arrival, LATERAL (SELECT (ARRAY[3, 7, 99, 8, 2])[1 + pg_temp.pick('reason' || n, 5)] AS reason) AS r
 WHERE j = 3 AND n <= 172 AND (n % 28 = 5 OR n % 3 = 0);
+-- No retry becomes due in the first minutes, so that the demo starts with the counts that the docs show.
+UPDATE wh_inbox_state SET scheduled_for = scheduled_for + interval '3 minutes'
+WHERE scheduled_for > now() AND scheduled_for < now() + interval '3 minutes';
 UPDATE wh_inbox_state AS w SET attempts = 16, instance_id = i.instance_id, lease_expiry = now() - interval '9 minutes'
 FROM arrival AS a, instance AS i
 WHERE w.message_id = a.message_id AND a.j = 5 AND a.n IN (18, 87, 144) AND i.name = 'vanished';
