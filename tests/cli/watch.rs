@@ -152,7 +152,7 @@ async fn a_key_runs_the_command_which_can_be_interrupted_and_undone() {
 
     decide(&mut terminal, "d", "y");
     terminal.expect_screen("promote: 1 promoted");
-    terminal.expect_screen("removed");
+    terminal.expect_screen("no longer listed");
     assert_eq!(db.scalar::<i64>(parked).await, 0);
     let recorded = "SELECT actor || ' ' || reason FROM whizbang_operator.operations WHERE action = 'promote'";
     assert_eq!(db.scalar::<String>(recorded).await, "ada INC-1");
@@ -181,18 +181,19 @@ fn the_demo_can_be_cleared_in_a_dozen_decisions() {
         ("12 sagas are stuck", "c", "reconcile: 10 of 10"),
         ("COMPENSATION_FAILED", "c", "saga compensate: 1 done"),
         ("COMPENSATION_FAILED", "c", "saga compensate: 1 done"),
-        ("2 sagas are stuck", "a", "check: 1 done"),
-        ("invariant findings are open", "a", "check: 1 done"),
-        ("1 library saga is stuck", "a", "check: 1 done"),
-        ("messages have waited", "a", "check: 1 done"),
+        ("2 sagas are stuck", "a", "acknowledge stuck-sagas: 1 done"),
+        ("invariant findings are open", "a", "acknowledge invariants: 1 done"),
+        ("1 library saga is stuck", "a", "acknowledge library-sagas: 1 done"),
+        ("messages have waited", "a", "acknowledge oldest: 1 done"),
     ];
     for (row, key, result) in decisions {
         terminal.wait_for(row, |screen| screen.contains(row) && !screen.contains("loading"));
         select(&mut terminal, row);
         decide(&mut terminal, key, "y");
         terminal.expect_screen(result);
-        if key != "r" && !result.starts_with("reconcile") {
-            terminal.expect_screen("removed");
+        // This includes the replay, because it would skip what is left of its row.
+        if !result.starts_with("reconcile") {
+            terminal.expect_screen("no longer listed");
         }
         terminal.send("/\u{15}\rg");
         terminal.wait_for("no filter", |screen| !screen.contains("Esc clear"));

@@ -32,7 +32,7 @@ pub enum Mode {
     #[default]
     List,
     /// The arrow keys scroll the details, which are at this line.
-    Details(u16),
+    Details(usize),
     Help,
     Filter,
     Command,
@@ -69,6 +69,8 @@ pub struct Board {
     pub reason: String,
     /// The output of the command that explains a row.
     pub report: Option<(Details, Vec<String>)>,
+    /// How many lines of the details didn't fit in the last frame.
+    pub hidden_details: usize,
     /// A remark about the last key or command.
     pub notice: Option<String>,
     /// Why there is no newer sample.
@@ -90,6 +92,7 @@ impl Board {
             input,
             reason,
             report,
+            hidden_details: 0,
             notice,
             trouble,
         }
@@ -166,15 +169,16 @@ impl Board {
             }
             (Mode::Command | Mode::Reason(_), _) => drop(self.input.handle_event(&Event::Key(key))),
             (Mode::Details(_), KeyCode::Tab) => self.mode = Mode::List,
-            (Mode::Details(top), KeyCode::Up | KeyCode::Char('k')) => {
-                self.mode = Mode::Details(top.saturating_sub(1))
-            }
-            (Mode::Details(top), KeyCode::Down | KeyCode::Char('j')) => {
-                self.mode = Mode::Details(top.saturating_add(1))
-            }
             // Ctrl-D and the like must not be taken for their letters.
             _ if key.modifiers.intersects(KeyModifiers::CONTROL | KeyModifiers::ALT) => {}
-            (Mode::List | Mode::Details(_), code) => return self.browse(code),
+            (mode @ (Mode::List | Mode::Details(_)), code) => match (mode, movement(code)) {
+                (Mode::Details(top), Some(lines)) => {
+                    let top = top.min(self.hidden_details).saturating_add_signed(lines);
+                    self.mode = Mode::Details(top.min(self.hidden_details));
+                }
+                (_, Some(lines)) => self.page_mut().step(lines),
+                (_, None) => return self.browse(code),
+            },
         }
         Action::Nothing
     }
@@ -183,12 +187,6 @@ impl Board {
         self.mode = Mode::List;
         let page = self.page_mut();
         match key {
-            KeyCode::Up | KeyCode::Char('k') => page.step(-1),
-            KeyCode::Down | KeyCode::Char('j') => page.step(1),
-            KeyCode::PageUp => page.step(-PAGE),
-            KeyCode::PageDown => page.step(PAGE),
-            KeyCode::Home | KeyCode::Char('g') => page.step(isize::MIN),
-            KeyCode::End | KeyCode::Char('G') => page.step(isize::MAX),
             KeyCode::Enter | KeyCode::Right | KeyCode::Char('l') => {
                 match page.selection().and_then(|line| Page::of(line.row())) {
                     Some(opened) => self.opened.push(opened),
@@ -274,6 +272,19 @@ impl Board {
         self.notice = Some(why.to_owned());
         Action::Nothing
     }
+}
+
+/// How many lines a key moves down in the list or the details.
+fn movement(key: KeyCode) -> Option<isize> {
+    Some(match key {
+        KeyCode::Up | KeyCode::Char('k') => -1,
+        KeyCode::Down | KeyCode::Char('j') => 1,
+        KeyCode::PageUp => -PAGE,
+        KeyCode::PageDown => PAGE,
+        KeyCode::Home | KeyCode::Char('g') => isize::MIN,
+        KeyCode::End | KeyCode::Char('G') => isize::MAX,
+        _ => return None,
+    })
 }
 
 /// Whether a command line is known to change nothing. Commands such as `runbook` and `check` may, depending on their

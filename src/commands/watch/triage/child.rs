@@ -84,8 +84,10 @@ impl Finished {
             .map_or(operations, std::slice::from_ref)
             .iter()
             .map(|one| printed::Command::new(format!("audit show {}", one.operation_id)).line());
+        let acknowledged = self.words.iter().skip_while(|word| *word != "--ack").nth(1);
+        let title = acknowledged.map_or_else(|| name.to_owned(), |check| format!("acknowledge {check}"));
         let row = Row {
-            text: format!("{name}: {result}"),
+            text: format!("{title}: {result}"),
             at: Some(operations.first().map_or(self.since, |one| one.started_at)),
             target: undoable.map_or(Target::Nothing, |one| Target::Change(one.operation_id)),
             details: Details::Text(

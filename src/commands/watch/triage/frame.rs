@@ -6,7 +6,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::{Color, Style, Stylize};
 use ratatui::text::{Line as Text, Span};
-use ratatui::widgets::{Block, Borders, Paragraph, Wrap};
+use ratatui::widgets::{Block, Borders, Paragraph};
 use unicode_width::UnicodeWidthStr;
 
 use super::board::{Board, Mode, is_read_only};
@@ -43,8 +43,8 @@ pub fn preview(height: u16) -> usize {
     if height < TALL { 2 } else { 3 }
 }
 
-/// `age` is the time since the last sample.
-pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) {
+/// Returns how many lines of the details don't fit. `age` is the time since the last sample.
+pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) -> usize {
     let area = frame.area();
     let table = if area.height >= TALL { board.vitals.table.as_slice() } else { &[] };
     let footer = footer(board, usize::from(area.width));
@@ -61,19 +61,21 @@ pub fn draw(frame: &mut Frame<'_>, board: &Board, age: Duration) {
     if let Some(error) = &board.trouble {
         frame.render_widget(plain(&format!("Refresh failed: {error}")).red().bold(), trouble);
     }
+    let (explanation, hidden_details) = explanation(board, details);
     if board.mode == Mode::Help {
         frame.render_widget(Paragraph::new(help()), list.union(details));
     } else {
         frame.render_widget(Paragraph::new(rows(board, list)), list);
         let lines = table.iter().map(|line| plain(line)).chain([trend(board)]);
         frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()).dim(), figures);
-        frame.render_widget(explanation(board, details), details);
+        frame.render_widget(explanation, details);
     }
     frame.render_widget(Paragraph::new(footer), bottom);
     if let Some(prompt) = prompt(board).filter(|_| !bottom.is_empty()) {
         let (_, column) = typed(board, &prompt, usize::from(bottom.width));
         frame.set_cursor_position((u16::try_from(column).unwrap_or_default(), bottom.bottom() - 1));
     }
+    hidden_details
 }
 
 /// Text that may come from the database.
@@ -160,7 +162,7 @@ fn row(line: Line<'_>, is_selected: bool, folded: usize, now: Instant, width: u1
     let left = format!("{} {indent}{}", if is_selected { '>' } else { ' ' }, row.text);
     let age = row.at.and_then(|at| now.since(at)).map(|age| format!("{:>7}", coarse(age)));
     let right = match line.row {
-        _ if row.gone => "removed".to_owned(),
+        _ if row.gone => "no longer listed".to_owned(),
         None if section.is_loading() => "loading…".to_owned(),
         None if folded > 0 => format!("Enter shows {folded} more"),
         _ => {
@@ -196,31 +198,37 @@ fn trend(board: &Board) -> Text<'static> {
     plain(&backlog.into_iter().chain(failures).collect::<Vec<_>>().join("   "))
 }
 
-fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> Paragraph<'static> {
+/// The details of the selected row, and how many of their lines don't fit.
+fn explanation(board: &Board, Rect { width, height, .. }: Rect) -> (Paragraph<'static>, usize) {
     let page = board.page();
-    let Some(row) = page.selection().map(Line::row) else { return Paragraph::default() };
+    let Some(row) = page.selection().map(Line::row) else { return Default::default() };
     let lines = match (&row.details, &board.report) {
-        _ if row.gone => vec!["This row is no longer in this list. Select another one.".to_owned()],
+        _ if row.gone => vec!["This row is no longer listed. Select another one.".to_owned()],
         (Details::Text(lines), _) => lines.iter().cloned().chain(choices(board, page)).collect(),
         (details, Some((read, lines))) if details == read => lines.clone(),
         _ => vec!["Loading…".to_owned()],
     };
+    let escaped: Vec<_> = lines.iter().map(|line| escape_terminal(line)).collect();
+    // Unlike `wrap`, this also splits long commands and ids, which would otherwise be cut off.
+    let wrapping = textwrap::Options::new(width.into()).word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let lines: Vec<_> = escaped.iter().flat_map(|line| textwrap::wrap(line, &wrapping)).collect();
+    // The border takes one line.
+    let hidden = (lines.len() + 1).saturating_sub(height.into());
     let title =
         row.details.command().map(|command| format!("─ {} {command} ", program())).unwrap_or_default();
     let (top, style) = match board.mode {
-        Mode::Details(top) => (top.min(u16::try_from(lines.len()).unwrap_or(u16::MAX)), Style::new().bold()),
+        Mode::Details(top) => (top.min(hidden), Style::new().bold()),
         _ => (0, Style::new().dim()),
     };
     let title = truncate_width(&escape_terminal(&title), usize::from(width)).into_owned();
     let hint = match board.mode {
         Mode::Details(_) => Some(" j/k scroll, Tab go back "),
-        _ => (lines.len() >= usize::from(height)).then_some(" Tab for more "),
+        _ => (hidden > 0).then_some(" Tab for more "),
     };
     let block = Block::new().borders(Borders::TOP).border_style(style).title(Span::styled(title, style));
-    Paragraph::new(lines.iter().map(|line| plain(line)).collect::<Vec<_>>())
-        .block(block.title(Text::styled(hint.unwrap_or_default(), style).right_aligned()))
-        .wrap(Wrap { trim: false })
-        .scroll((top, 0))
+    let block = block.title(Text::styled(hint.unwrap_or_default(), style).right_aligned());
+    let shown: Vec<Text<'_>> = lines.into_iter().skip(top).map(|line| Text::raw(line.into_owned())).collect();
+    (Paragraph::new(shown).block(block), hidden)
 }
 
 /// Says what the keys do on a heading, where they act on all of its rows.

@@ -167,7 +167,7 @@ pub fn transient_row(report: &Value, read_at: Instant) -> Option<Row> {
     let errors = report["data"].as_array().into_iter().flatten();
     let errors =
         errors.map(|row| format!("{:>4}  {}", row["count"], Fields(row).error().unwrap_or_default()));
-    let about = "These errors are transient, so a replay should succeed once the outage is over. The count \
+    let about = "These errors look transient, so a replay may succeed once the outage is over. The count \
                  includes dead letters that the service would retry later.";
     Some(Row {
         text: format!("After an outage: replay {count} with a transient error"),

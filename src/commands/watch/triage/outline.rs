@@ -50,7 +50,8 @@ fn problem(need: &needs::Need<'_>) -> Section {
     let mut heading = heading((*name).to_owned(), need.text.to_owned(), about.into_iter().flatten());
     match (&mut heading.details, need.command.words()) {
         (_, words) if listing.is_none() && need.remedy.is_none() && words.starts_with("stream blocked") => {
-            heading.details = Details::Diagnosis(words.to_owned());
+            // A diagnosis would offer keys, but this heading has no message for them to act on.
+            heading.details = Details::Report(words.to_owned());
         }
         (Details::Text(about), _) => about.push(format!("On the command line, start with {}.", need.command)),
         _ => {}

@@ -9,6 +9,7 @@ use serde_json::Value;
 use super::keys::BINDINGS;
 use super::listing::{Listing, note, transient_row};
 use super::row::{Details, Row};
+use crate::changes::verbs::replay::outlooks;
 use crate::checks::CheckOptions;
 use crate::commands::watch::sample::Sample;
 use crate::commands::{dlq, finding, operation, poison, saga, stream};
@@ -131,12 +132,25 @@ impl Reader<'_> {
     async fn list(&mut self, listing: &Listing) -> Result<Vec<Row>> {
         let mut rows = Vec::new();
         if let Some(command) = listing.transient_command() {
-            let report = self.json(&command, Some("count,error")).await?;
-            rows.extend(transient_row(&report, self.context.now()));
+            let report = self.json(&command, Some("count,error,service,sample_id")).await?;
+            if self.may_replay(&report).await {
+                rows.extend(transient_row(&report, self.context.now()));
+            }
         }
         let report = self.json(&listing.command(), listing.columns()).await?;
         rows.extend(listing.rows(&report, self.context.now()));
         Ok(rows)
+    }
+
+    /// False if a replay would refuse the newest dead letter of every group in this report.
+    async fn may_replay(&mut self, groups: &Value) -> bool {
+        let sample = |group: &Value| {
+            Some((group["service"].as_str()?.to_owned(), group["sample_id"].as_str()?.parse().ok()?))
+        };
+        let samples: Vec<_> = groups["data"].as_array().into_iter().flatten().filter_map(sample).collect();
+        let found =
+            outlooks(&mut self.context.store, &self.context.settings, &samples).await.unwrap_or_default();
+        samples.iter().any(|(_, id)| found.get(id).is_none_or(|outlook| outlook.replayable))
     }
 
     async fn details(&mut self, details: &Details, width: usize) -> Result<Vec<String>> {

@@ -128,7 +128,8 @@ impl Session<'_, '_> {
             {
                 self.background.start(request);
             }
-            screen.draw(|frame| frame::draw(frame, self.board, self.sampled_at.elapsed()))?;
+            let age = self.sampled_at.elapsed();
+            screen.draw(|frame| self.board.hidden_details = frame::draw(frame, self.board, age))?;
             let key = tokio::select! {
                 key = screen.key() => key?,
                 (answer, took) = self.background.answer() => {

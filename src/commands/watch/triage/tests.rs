@@ -233,9 +233,9 @@ fn undo_takes_the_last_change_that_was_not_undone() {
     assert_eq!(press(&mut board, "u\r"), Some(format!("undo {} --reason=why", id(5))));
 }
 
-fn drawn(board: &Board, width: u16, height: u16) -> String {
+fn drawn(board: &mut Board, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal.draw(|frame| frame::draw(frame, board, Duration::from_secs(2))).unwrap();
+    terminal.draw(|frame| board.hidden_details = frame::draw(frame, board, Duration::from_secs(2))).unwrap();
     terminal.backend().to_string()
 }
 
@@ -247,11 +247,30 @@ fn the_frames_are_as_recorded() {
         press(&mut board, keys);
         let details = board.first.selection().unwrap().row().details.clone();
         board.report = Some((details, vec!["The explanation.".to_owned()]));
-        frames.extend([(80, 24), (120, 40)].map(|(width, height)| drawn(&board, width, height) + "\n"));
+        frames.extend([(80, 24), (120, 40)].map(|(width, height)| drawn(&mut board, width, height) + "\n"));
     }
     insta::with_settings!({snapshot_path => "../../../../tests/snapshots/watch", prepend_module_to_snapshot => false, omit_expression => true}, {
         insta::assert_snapshot!("frames", frames);
     });
+}
+
+#[test]
+fn in_the_details_every_movement_key_scrolls_them_and_stops_at_the_end() {
+    let mut board = board();
+    press(&mut board, "j");
+    board.press(KeyCode::Tab.into());
+    let selected = board.first.selection().unwrap().row().clone();
+    let lines =
+        (0..30).map(|number| format!("<{number}> {}", "wraps ".repeat(20))).chain(["the end".to_owned()]);
+    board.report = Some((selected.details.clone(), lines.collect()));
+    drawn(&mut board, 80, 24);
+    for (keys, shown, hidden) in [("G", "the end", "<0>"), ("jjjk", "<29>", "the end"), ("g", "<0>", "<29>")]
+    {
+        press(&mut board, keys);
+        let frame = drawn(&mut board, 80, 24);
+        assert!(frame.contains(shown) && !frame.contains(hidden), "{keys}:\n{frame}");
+        assert_eq!(board.first.selection().unwrap().row().id, selected.id);
+    }
 }
 
 #[test]
@@ -262,7 +281,7 @@ fn any_size_can_be_drawn_in_any_mode() {
         board.report = Some((Details::default(), Vec::new()));
         press(&mut board, keys);
         for (width, height) in [(1, 1), (20, 3), (5, 50), (300, 2)] {
-            assert!(!drawn(&board, width, height).contains('\u{1b}'));
+            assert!(!drawn(&mut board, width, height).contains('\u{1b}'));
         }
     }
 }
