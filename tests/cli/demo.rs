@@ -394,6 +394,12 @@ async fn checkouts_fail_in_every_way_and_most_go_well() {
     run(&["reconcile", "checkout", "--apply", "--max-repairs", "20", "--reason", "r"]).expect_status(0);
     let stuck = run(&["saga", "stuck", "--source", "configured", "-o", "json"]).expect_status(0).json();
     assert_eq!(stuck["summary"]["stuck"], 2);
+    // Another `reconcile` wouldn't help those two, so none of their findings suggests it.
+    let id = stuck["data"][0]["saga_id"].as_str().unwrap();
+    let findings = run(&["finding", "show", id, "-o", "json"]).expect_status(0).json();
+    let remedies: Vec<&str> =
+        findings["data"].as_array().unwrap().iter().filter_map(|finding| finding["next"].as_str()).collect();
+    assert!(remedies.len() > 1 && remedies.iter().all(|remedy| remedy.contains("--again")), "{remedies:?}");
 }
 
 #[test]

@@ -9,6 +9,7 @@ use crate::context::Context;
 use crate::domain::finding::{Finding, FindingChange};
 use crate::domain::invariant::{BuiltIn, RepairPolicy};
 use crate::domain::printed::{command, quote};
+use crate::domain::saga::Definition;
 use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::text::escape_terminal;
 use crate::error::{ExitStatus, Result};
@@ -30,12 +31,14 @@ impl Show {
         let ids: Vec<_> = words.iter().filter_map(|word| parse_uuid(word).ok()).collect();
         // Keys that are UUIDs are stored in canonical form, so search for that too.
         let keys: Vec<String> = words.iter().cloned().chain(ids.iter().map(ToString::to_string)).collect();
-        let (found, changes) = context
+        let (found, changes, related) = context
             .store
             .read_bare(async |tx| {
                 let found = findings::named(tx, &services, &ids, &keys).await?;
                 let ids: Vec<_> = found.iter().map(|finding| finding.finding_id).collect();
-                Ok((found, findings::changes(tx, &ids).await?))
+                let sagas: Vec<String> = found.iter().filter_map(|finding| finding.saga_id.clone()).collect();
+                let related = findings::named(tx, &services, &[], &sagas).await?;
+                Ok((found, findings::changes(tx, &ids).await?, related))
             })
             .await?;
         let mut histories: BTreeMap<_, Vec<FindingChange>> = BTreeMap::new();
@@ -54,7 +57,8 @@ impl Show {
             .into_iter()
             .map(|finding| {
                 let history = histories.remove(&finding.finding_id).unwrap_or_default();
-                FindingWithHistory { finding, history }
+                let remedy = remedy(&finding, &related, &context.settings.sagas.shown().value);
+                FindingWithHistory { finding, history, remedy }
             })
             .collect();
         let status = context.emit(&KIND, &rows, &Summary::new())?;
@@ -68,19 +72,26 @@ impl Show {
 pub struct FindingWithHistory {
     finding: Finding,
     history: Vec<FindingChange>,
+    remedy: Option<String>,
 }
 
-/// The remedy for an open finding.
-fn next(finding: &Finding) -> Option<String> {
+/// The remedy for an open finding. `related` includes all findings of its saga.
+fn remedy(finding: &Finding, related: &[Finding], sagas: &[Definition]) -> Option<String> {
     if !finding.is_open() {
         return None;
     }
     if let Some(known) = BuiltIn::ALL.into_iter().find(|known| known.name() == finding.invariant) {
         return Some(known.remedy(&finding.key, &finding.service));
     }
+    // `reconcile` leaves such a saga alone, whatever else is wrong with it.
+    let compensation_failed = related.iter().any(|other| {
+        (&other.service, &other.saga, &other.saga_id) == (&finding.service, &finding.saga, &finding.saga_id)
+            && other.is_open()
+            && reports_failed_compensation(other, sagas)
+    });
     let (what, command) = match finding.saga.as_deref().map(quote).zip(finding.saga_id.as_deref().map(quote))
     {
-        Some((saga, id)) if finding.invariant.ends_with("compensation-failed") => {
+        Some((saga, id)) if compensation_failed => {
             ("retry the compensation", command!("saga compensate {id} --saga {saga} --again"))
         }
         Some((saga, _)) if finding.repair != RepairPolicy::Human.name() => {
@@ -92,6 +103,15 @@ fn next(finding: &Finding) -> Option<String> {
         ),
     };
     Some(format!("{what}: {}", command.of(finding.service.as_str()).line()))
+}
+
+/// Whether the finding is about a failed repair, or saw its saga in a `compensation_failed` state.
+fn reports_failed_compensation(finding: &Finding, sagas: &[Definition]) -> bool {
+    let definitions = sagas.iter().filter(|saga| finding.saga.as_ref() == Some(&saga.name));
+    finding.invariant.ends_with("compensation-failed")
+        || definitions
+            .flat_map(|saga| &saga.compensation_failed)
+            .any(|state| finding.details["state"] == *state)
 }
 
 const HISTORY: &[Field<FindingChange>] = &[
@@ -140,7 +160,7 @@ pub static KIND: Kind<FindingWithHistory> = Kind {
         Column::new("next", "suggested fix for an open finding")
             .lead()
             .labelled("Remedy")
-            .shows(|row| next(&row.finding).into()),
+            .shows(|row| row.remedy.clone().into()),
         Column::new("details", "latest details returned by the query")
             .shows(|row| row.finding.details.clone().into()),
         Column::nested("history", "state changes, oldest first", &HISTORY)

@@ -28,14 +28,19 @@ fn due(found: &Reconciliation, limits: Limits) -> Vec<usize> {
     due
 }
 
-/// Describes the repairs that [`make`] would attempt.
+/// Describes the repairs that [`make`] would attempt, followed by those that exceed the limit.
 pub(super) fn preview(definition: &Definition, found: &Reconciliation, limits: Limits) -> Vec<Outcome> {
     let describe = |index: usize| {
         let case = &found.cases[index];
         let message = format!("{} ({})", task(definition, case)?.repair, super::report::message(case));
         Some(Outcome::new(&case.saga_id, ItemResult::Pending, message))
     };
-    due(found, limits).into_iter().filter_map(describe).collect()
+    let due = due(found, limits);
+    let later =
+        found.cases.iter().enumerate().filter(|(index, case)| case.is_repair() && !due.contains(index));
+    let why = format!("left for the next run (--max-repairs is {})", limits.repairs);
+    let later = later.map(|(_, case)| Outcome::new(&case.saga_id, ItemResult::Skipped, why.clone()));
+    due.iter().copied().filter_map(describe).chain(later).collect()
 }
 
 /// Makes as many repairs as the limits allow, and stops early if the participants stop answering.

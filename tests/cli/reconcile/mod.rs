@@ -196,6 +196,19 @@ async fn on_a_terminal_repairs_need_a_yes() {
 }
 
 #[tokio::test]
+async fn the_prompt_counts_the_repairs_that_exceed_the_limit() {
+    let (db, _) = paid("PAID").await;
+    captured(&db, 2, "PAID").await;
+    let args = ["reconcile", "checkout", "--apply", "--max-repairs", "1", "--reason", "r"];
+    let program = Whizbang::new(&db).config(&by_policy("compensate")).args(args);
+    let mut terminal = program.spawn_on_terminal();
+    terminal.expect("--max-repairs");
+    terminal.expect("1 of 2?");
+    terminal.send_line("n");
+    terminal.finish().expect_status(5);
+}
+
+#[tokio::test]
 async fn the_audit_log_lists_a_repair_under_its_own_action_too() {
     let (db, _) = paid("PAID").await;
     reconcile(&db, &by_policy("compensate"), APPLY).expect_status(0);
