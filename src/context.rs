@@ -72,6 +72,14 @@ impl Context<'_> {
         matches!(self.route, Route::ToRunner(_))
     }
 
+    /// On a runner, what the requester saw at the prompt.
+    pub fn confirmed(&self) -> Option<&Confirmed> {
+        match &self.route {
+            Route::OnRunner(requested) => requested.confirmed.as_ref(),
+            Route::Direct | Route::ToRunner(_) => None,
+        }
+    }
+
     pub fn is_takeover(&self) -> bool {
         matches!(&self.route, Route::OnRunner(requested) if requested.is_takeover)
     }

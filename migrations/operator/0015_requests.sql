@@ -16,6 +16,7 @@ COMMENT ON COLUMN runners.expected_until IS 'It counts as alive until then. A ru
 
 CREATE TABLE requests (
     request_id    uuid PRIMARY KEY,
+    operation_id  uuid NOT NULL,
     service       text NOT NULL,
     database_role name NOT NULL,
     command       jsonb,
@@ -25,9 +26,12 @@ CREATE TABLE requests (
     runner_id     uuid,
     runner_role   name,
     attempts      integer NOT NULL DEFAULT 0,
+    is_abandoned  boolean NOT NULL DEFAULT false,
     outcome       jsonb
 );
 COMMENT ON COLUMN requests.request_id IS 'Also the id of the operation that it starts, so it can start only one.';
+COMMENT ON COLUMN requests.operation_id IS 'The operation that it starts, or the one that it applies, resumes or cancels.';
+COMMENT ON COLUMN requests.is_abandoned IS 'If its runner stops, no runner takes it over.';
 COMMENT ON COLUMN requests.command IS 'What was requested. It is deleted when the request ends.';
 COMMENT ON COLUMN requests.expires_at IS 'No runner starts it after this time.';
 COMMENT ON COLUMN requests.outcome IS 'The output and exit code, for the requester.';
@@ -56,6 +60,9 @@ DECLARE
     -- A UUIDv7. If the caller chose it, it could be the id of somebody else's plan.
     v_id    uuid := lpad(to_hex((extract(epoch FROM v_now) * 1000)::bigint), 12, '0') || '7'
                     || substr(replace(gen_random_uuid()::text, '-', ''), 14);
+    -- The runner checks that this is the id in the command line.
+    v_named uuid := CASE WHEN p_command #>> '{words,0}' = 'operation' AND p_command #>> '{words,1}' IN ('apply', 'resume', 'cancel')
+                         THEN substring(p_command #>> '{words,-1}' FROM '^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$') END;
 BEGIN
     IF v_until IS NULL OR v_until < v_now THEN
         RETURN NULL;
@@ -68,8 +75,8 @@ BEGIN
     THEN
         RAISE EXCEPTION 'role % already has 20 open requests', session_user USING ERRCODE = 'program_limit_exceeded';
     END IF;
-    INSERT INTO requests (request_id, service, database_role, command, submitted_at, expires_at)
-    VALUES (v_id, p_service, session_user, p_command, v_now, v_until + interval '20 seconds');
+    INSERT INTO requests (request_id, operation_id, service, database_role, command, submitted_at, expires_at)
+    VALUES (v_id, coalesce(v_named, v_id), p_service, session_user, p_command, v_now, v_until + interval '20 seconds');
     RETURN v_id;
 END $$;
 REVOKE ALL ON FUNCTION submit_request(text, jsonb) FROM PUBLIC;
@@ -82,23 +89,20 @@ BEGIN
     PERFORM FROM requests AS r WHERE r.request_id = p_request_id AND r.database_role = session_user FOR UPDATE;
     UPDATE requests AS r SET state = 'cancelled', command = NULL
     WHERE r.request_id = p_request_id AND r.database_role = session_user
-      -- The `operation` commands continue an operation that has another id.
-      AND (r.state = 'waiting' OR r.state = 'running' AND r.command #>> '{words,0}' <> 'operation'
-           AND NOT EXISTS (SELECT FROM operations AS o WHERE o.operation_id = r.request_id));
+      AND (r.state = 'waiting' OR r.state = 'running' AND NOT EXISTS (SELECT FROM operations AS o WHERE o.operation_id = r.operation_id));
     RETURN FOUND;
 END $$;
 REVOKE ALL ON FUNCTION cancel_request(uuid) FROM PUBLIC;
 
--- Ends the caller's requests for an operation if their runner is gone, so that no other runner continues it. Returns
--- whether there was one.
+-- Keeps runners from starting or taking over the caller's requests to run an operation. A runner that is already working
+-- on one continues. Returns whether there was such a request.
 CREATE FUNCTION abandon_request(p_operation_id uuid) RETURNS boolean LANGUAGE plpgsql SECURITY DEFINER
 SET search_path = pg_catalog, whizbang_operator, pg_temp AS $$
 BEGIN
-    UPDATE requests AS q SET state = 'cancelled', command = NULL
-    WHERE q.database_role = session_user AND q.state = 'running'
-      AND (q.request_id = p_operation_id OR q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,-1}' = p_operation_id::text)
-      AND NOT EXISTS (SELECT FROM runners AS r
-                      WHERE r.runner_id = q.runner_id AND r.seen_at > now() - interval '10 seconds' AND r.expected_until > now());
+    UPDATE requests AS q
+    SET is_abandoned = true, command = NULL, state = CASE q.state WHEN 'waiting' THEN 'cancelled' ELSE q.state END
+    WHERE q.operation_id = p_operation_id AND q.database_role = session_user AND q.state IN ('waiting', 'running')
+      AND (q.request_id = q.operation_id OR q.command #>> '{words,1}' IS DISTINCT FROM 'cancel');
     RETURN FOUND;
 END $$;
 REVOKE ALL ON FUNCTION abandon_request(uuid) FROM PUBLIC;
@@ -113,7 +117,10 @@ BEGIN
     SELECT * INTO v_request FROM requests AS r WHERE r.request_id = NEW.operation_id FOR SHARE;
     IF NOT FOUND THEN
         -- A repair holds a saga's messages in an operation of its own.
-        SELECT * INTO v_request FROM requests AS r WHERE r.request_id = NEW.parent_id AND r.runner_role = session_user;
+        SELECT r.* INTO v_request
+        FROM requests AS r
+        JOIN operations AS parent USING (operation_id, database_role)
+        WHERE parent.operation_id = NEW.parent_id AND r.runner_role = session_user AND r.state <> 'finished';
     ELSIF v_request.state <> 'running' OR v_request.runner_role <> session_user THEN
         RAISE EXCEPTION 'request % is %, and not being run by role %', NEW.operation_id, v_request.state, session_user
             USING ERRCODE = 'insufficient_privilege';

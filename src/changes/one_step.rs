@@ -11,6 +11,7 @@ use super::{approver, bulk, check_expected, new_request, reason, warn_of_unused}
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::conclusion::{Conclusion, Previewed};
+use crate::domain::request::Confirmed;
 use crate::error::{Error, ExitStatus, Result};
 use crate::flags::reason::{ActionReason, ChangeFlags};
 use crate::store::record::bulk::Operation;
@@ -44,6 +45,7 @@ pub struct OneStep {
     /// `None` if no policy applies to this command.
     needs_approver: Option<bool>,
     precondition: Result<()>,
+    revision: Option<String>,
 }
 
 impl OneStep {
@@ -92,6 +94,7 @@ impl OneStep {
             prompt: Prompt::Always,
             needs_approver: None,
             precondition: Ok(()),
+            revision: None,
         }
     }
 
@@ -132,6 +135,11 @@ impl OneStep {
         Self { precondition, ..self }
     }
 
+    /// The revision of the item that the prompt describes. A runner refuses if it finds another one.
+    pub fn revision(self, revision: String) -> Self {
+        Self { revision: Some(revision), ..self }
+    }
+
     /// Previews the change, or calls `apply` once it is approved. `apply` also prints the result.
     pub async fn run(
         self,
@@ -144,6 +152,7 @@ impl OneStep {
         }
         requests::engine(context, async |context| {
             if !context.is_requester() {
+                self.check_revision(context)?;
                 let request = self.approve(context).await?;
                 return apply(context, &request).await;
             }
@@ -153,9 +162,15 @@ impl OneStep {
                 ItemReport::new(self.action(), Stage::Preview, &refused).print(context)?;
                 return self.precondition.map(|()| ExitStatus::Conflict.into());
             }
+            let revision = self.revision.clone().filter(|_| !self.is_confirmed(context));
+            let additions = Additions {
+                continues: matches!(self.items, Items::Stored(_)).then_some(self.request.operation_id),
+                confirmed: revision.is_some().then(|| Confirmed { revision, ..Confirmed::default() }),
+                ..Additions::default()
+            };
             // The runner decides whether the change needs approval.
             let request = Self { needs_approver: None, ..self }.approve(context).await?;
-            requests::submit(context, &request, Additions::default()).await
+            requests::submit(context, &request, additions).await
         })
         .await
     }
@@ -207,6 +222,17 @@ impl OneStep {
         ];
         warn_of_unused(context.console, unused.into_iter().flatten(), "on this command");
         check_expected(self.tally().matched(), self.flags.expect)
+    }
+
+    fn check_revision(&self, context: &Context<'_>) -> Result<()> {
+        match context.confirmed().and_then(|confirmed| confirmed.revision.as_ref()) {
+            Some(shown) if Some(shown) != self.revision.as_ref() => {
+                let named = self.request.named.join(", ");
+                Err(Error::conflict(format!("{named} has changed since the preview; nothing was changed"))
+                    .hint("run the command again to see its current state"))
+            }
+            _ => Ok(()),
+        }
     }
 
     fn waits_for_approver(&self) -> bool {

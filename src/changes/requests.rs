@@ -9,7 +9,7 @@ use super::outcome::status;
 use super::{approver, follow_up, report};
 use crate::context::{Context, Route};
 use crate::domain::conclusion::Conclusion;
-use crate::domain::printed::command;
+use crate::domain::printed::{command, quote};
 use crate::domain::request::{CommandParts, Confirmed, Presentation, Reply, Submission};
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{Error, ExitStatus, Result};
@@ -29,7 +29,9 @@ pub(super) struct Additions {
     /// All given ids, including those from standard input and files.
     pub ids: Vec<String>,
     /// The operation to undo. By the time the runner looks, another change may be the last one.
-    pub operation: Option<Uuid>,
+    pub undoes: Option<Uuid>,
+    /// The stored operation to apply or cancel. The database recognizes its id only in the usual spelling.
+    pub continues: Option<Uuid>,
     /// The override flags, including those that a yes at the prompt granted.
     pub overrides: Vec<&'static str>,
     pub confirmed: Option<Confirmed>,
@@ -78,12 +80,7 @@ pub(super) async fn submit(
     };
     let service = context.store.read(async |tx| Ok(tx.capabilities().service.clone())).await?;
     let id = context.store.submit_request(&service, submission).await?.ok_or_else(no_runner)?;
-    // `operation apply` and the like are about the operation that they name.
-    let operation = if parts.path.starts_with("operation ") && additions.operation.is_none() {
-        request.operation_id
-    } else {
-        id
-    };
+    let operation = additions.continues.unwrap_or(id);
     context.store.progress().under_way(Some(Unfinished::Request(operation)));
     let reply = wait(context, id, operation, request.action.name()).await?;
     context.store.progress().under_way(None);
@@ -97,7 +94,7 @@ fn complete(parts: &mut CommandParts, request: &Request, additions: &Additions) 
     parts.options.extend(request.ticket.iter().map(|ticket| format!("--ticket={ticket}")));
     let granted: Vec<&str> = additions.overrides.iter().copied().filter(|flag| !parts.has(flag)).collect();
     parts.options.extend(granted.into_iter().map(str::to_owned));
-    if let Some(operation) = additions.operation {
+    if let Some(operation) = additions.undoes.or(additions.continues) {
         parts.positionals = vec![operation.to_string()];
     }
     let note = (parts.path == "dlq note").then(|| parts.positionals.pop()).flatten();
@@ -177,6 +174,7 @@ async fn wait(context: &mut Context<'_>, id: Uuid, operation: Uuid, action: &str
             }
             _ if runners.alive > 0 => runner_seen = Instant::now(),
             _ if context.store.cancel_request(id).await? => return Err(no_runner()),
+            _ if status.is_abandoned => return Err(Error::conflict("the request was cancelled").hint(check)),
             _ if runner_seen.elapsed() > TAKEOVER => {
                 let error = unavailable("the runner stopped during the change");
                 return Err(error
@@ -225,12 +223,19 @@ pub async fn report_earlier_attempt(
                 Err(Error::new(ExitStatus::Declined, "the plan is approved, but not applied yet")
                     .hint(format!("run {}", command!("operation apply {id}"))))
             }
-            "running" if operation.plan_digest.is_none() => Err(Error::conflict(
-                "the runner stopped during the repair",
-            )
-            .hint("run the same command again; it checks the repair's progress and won't repeat any work")),
+            "running" if operation.plan_digest.is_none() => Err(interrupted_repair(operation)),
             _ => Ok(Conclusion { made: (tally.done > 0).then_some(id), ..status(tally).into() }),
         }
     })
     .await
+}
+
+/// The error for a repair whose runner stopped. A person has to decide whether it continues.
+pub fn interrupted_repair(operation: &Operation) -> Error {
+    let (repair, saga_id) =
+        (&operation.action, quote(operation.selection["saga_id"].as_str().unwrap_or("ID")));
+    Error::conflict("the runner stopped during the repair").hint(format!(
+        "run {}; without --again, it checks the repair's progress and won't repeat any work",
+        command!("saga {repair} {saga_id}")
+    ))
 }

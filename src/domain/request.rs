@@ -53,6 +53,8 @@ pub struct Confirmed {
     pub shown: Vec<(Option<WorkTable>, Uuid)>,
     /// Those of `shown` that would not have been changed.
     pub refused: Vec<Uuid>,
+    /// The revision of the saga to repair.
+    pub revision: Option<String>,
 }
 
 /// How to format the result for the requester.

@@ -13,10 +13,11 @@ use uuid::Uuid;
 
 use super::requester::{parts, requested};
 use super::run_line;
-use crate::changes::requests::report_earlier_attempt;
+use crate::changes::requests::{interrupted_repair, report_earlier_attempt};
 use crate::commands::runner::Runner as Flags;
 use crate::context::{Context, Requested, Route};
 use crate::domain::catalog::{self, Effect};
+use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::{command, program};
 use crate::domain::redact::command_line::redact_argv;
@@ -220,8 +221,13 @@ async fn execute(
     context.argv = redact_argv(&argv(&command), &context.settings.redactor());
     if catalog::effect(&command.path) == Effect::Continues {
         let (id, operation) = own_operation(request, &command, context).await?;
-        if context.is_takeover() && !operation.is_open() && command.path != "operation cancel" {
-            return report_earlier_attempt(context, id, &operation, false).await;
+        if context.is_takeover() && command.path != "operation cancel" {
+            if !operation.is_open() {
+                return report_earlier_attempt(context, id, &operation, false).await;
+            }
+            if matches!(operation.action(), Some(Action::Compensate | Action::Complete)) {
+                return Err(interrupted_repair(&operation));
+            }
         }
     }
     let is_plan_only = command.has("--plan-only");
@@ -247,10 +253,12 @@ fn argv(command: &CommandParts) -> Vec<String> {
     [program().to_owned()].into_iter().chain(command.words()).collect()
 }
 
+fn forbidden(why: &str) -> Error {
+    Error::new(ExitStatus::Forbidden, format!("the request was refused because {why}"))
+}
+
 /// Accepts only what a requester's whizbang would send: a command that can be requested, without global flags or files.
 fn validate(words: &[String], context: &Context<'_>) -> Result<CommandParts> {
-    let forbidden =
-        |why: &str| Error::new(ExitStatus::Forbidden, format!("the request was refused because {why}"));
     let line: Vec<String> = [program().to_owned()].into_iter().chain(words.iter().cloned()).collect();
     let parsed = parts(&line, context.now())
         .map_err(|error| error.hint("the runner may be an older version of whizbang"))?;
@@ -277,6 +285,10 @@ async fn own_operation(
     context: &mut Context<'_>,
 ) -> Result<(Uuid, Operation)> {
     let id = command.positionals.first().and_then(|id| parse_uuid(id).ok()).unwrap_or_default();
+    // Cancelling and the audit log rely on the id that the database read from the request.
+    if id != request.operation_id {
+        return Err(forbidden("it doesn't end with the operation's id in lowercase, with dashes"));
+    }
     match operation(context, id).await? {
         Some(found)
             if found.database_role == request.database_role && found.selection.get("runner").is_some() =>

@@ -310,7 +310,8 @@ impl Pacer {
             let below = self.below;
             let canary = context.store.read_bare(async |tx| bulk::canary(tx, operation, below).await).await?;
             if std::mem::take(&mut self.pace.new_canary) {
-                self.below = canary.first;
+                // After a takeover, the latest canary may be this run's own, so it still has to be judged.
+                self.below = if self.is_takeover { 0 } else { canary.first };
                 self.repeats_canary = canary.passed;
                 continue;
             }

@@ -32,7 +32,7 @@ use super::outcome::status;
 use super::report::{self, ItemReport, Stage};
 use super::requirements::{check_count, has_implied_count, warn_of_unused};
 use super::{Chosen, agree, approver, new_request, reason, requests};
-use crate::context::{Context, Route};
+use crate::context::Context;
 use crate::domain::change::{Action, Outcome};
 use crate::domain::conclusion::Conclusion;
 use crate::domain::request::Confirmed;
@@ -106,10 +106,7 @@ impl<'a> Change<'a> {
             ..new_request(context, verb.action(), &reason(context, flags)?)?
         };
         let pace = bulk.pace.pace(verb.action(), &Value::Null);
-        let confirmed = match &context.route {
-            Route::OnRunner(requested) => requested.confirmed.clone(),
-            Route::Direct | Route::ToRunner(_) => None,
-        };
+        let confirmed = context.confirmed().cloned();
         Ok(Self {
             // With a few ids, a pace that makes no sense only draws a warning.
             pace: if named.is_some() { pace.unwrap_or_default() } else { pace? },

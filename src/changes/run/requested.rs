@@ -25,7 +25,7 @@ impl Change<'_> {
                 additions.ids =
                     ids.iter().map(Uuid::to_string).chain(self.chosen.malformed.iter().cloned()).collect();
             }
-            Members::DoneBy { operation, .. } => additions.operation = Some(*operation),
+            Members::DoneBy { operation, .. } => additions.undoes = Some(*operation),
             _ => {}
         }
         if self.applies_now {
@@ -40,8 +40,11 @@ impl Change<'_> {
                 None => self.assess_matches(context).await?,
             };
             additions.overrides = self.ask(context, &proposal)?.overrides;
-            additions.confirmed =
-                proposal.assessment.map(|assessment| Confirmed { shown, refused: assessment.refused });
+            additions.confirmed = proposal.assessment.map(|assessment| Confirmed {
+                shown,
+                refused: assessment.refused,
+                revision: None,
+            });
         }
         requests::submit(context, &self.request, additions).await
     }

@@ -29,21 +29,24 @@ impl Cancel {
     /// Cancels the operation once any running chunk has committed. There is no prompt, because this only stops work.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         context.console.layout().shown(&report::RESULTS)?;
+        let mut is_abandoned = false;
         if context.is_requester() && !self.change.dry_run {
             if context.store.cancel_request(self.id).await? {
                 context.console.note("cancelled the request before it changed anything");
                 return Ok(ExitStatus::Ok.into());
             }
-            if context.store.abandon_request(self.id).await? {
-                context
-                    .console
-                    .warn("the operation's runner has stopped, and no other runner will continue it now");
-            }
+            // This takes effect at once, whereas the cancellation itself needs a runner.
+            is_abandoned = context.store.abandon_request(self.id).await?;
         }
         let operation = find_open(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
-        step.prompt(Prompt::Never).run(context, cancel).await
+        step.prompt(Prompt::Never).run(context, cancel).await.map_err(|error| match error.status() {
+            ExitStatus::Unavailable if is_abandoned => {
+                error.hint("the operation stays open, but no other runner will continue it")
+            }
+            _ => error,
+        })
     }
 }
 

@@ -111,9 +111,13 @@ pub(in crate::commands) async fn find_open(context: &mut Context<'_>, id: Uuid) 
         ))
         .hint(format!("view its step results with {}", command!("operation show {id}"))));
     }
-    let state = &found.state;
-    Err(Error::new(ExitStatus::Conflict, format!("the operation has already ended ({state})"))
-        .hint(format!("view its results with {}", command!("operation show {id}"))))
+    let why = match found.state.as_str() {
+        "running" => {
+            "the operation is still running or was interrupted, and can't be resumed or cancelled".to_owned()
+        }
+        state => format!("the operation has already ended ({state})"),
+    };
+    Err(Error::conflict(why).hint(format!("view its results with {}", command!("operation show {id}"))))
 }
 
 /// Defaults the reason for applying, resuming or cancelling to the operation's own. `--break-glass` needs a new reason.

@@ -93,6 +93,7 @@ impl ByHand {
         let conclusion = step
             .service(&service)
             .items(vec![plan])
+            .revision(saga.revision())
             .selection(recorded.selection())
             .parameters(json!(recorded))
             .needs_approver(needs_approval)
@@ -133,7 +134,7 @@ impl ByHand {
 /// Fails with conflict (6) if the saga or the participants' answers have changed; the approval then stays valid. Fails
 /// with declined (5) if the approval has been used already.
 pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Conclusion> {
-    let RepairOptions { saga: name, saga_id, invariant, repair, version, again, .. } =
+    let RepairOptions { saga: name, saga_id, invariant, repair, version, revision, again, .. } =
         recorded::options(&request.parameters)?;
     let (name, saga_id, invariant) = (name.as_str(), saga_id.as_str(), invariant.as_str());
     let repair = Repair::named(&repair).ok_or_else(|| {
@@ -145,6 +146,11 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
         return Err(repair::not_one(saga_id, &[]));
     };
     // The approval covers this version only, so the repair does not start if the saga has changed since.
+    if version.is_none() && revision.is_some_and(|planned| planned != saga.revision()) {
+        return Err(Error::conflict(
+            "nothing was changed: the saga has changed since the repair was planned",
+        ));
+    }
     saga.version = version;
     let by = By::Person { again };
     let task = Task { definition: &definition, saga: &saga, invariant, repair, by };

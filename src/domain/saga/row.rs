@@ -34,6 +34,11 @@ pub struct Saga {
 }
 
 impl Saga {
+    /// Changes whenever the service works on the saga, even if its query returns no version.
+    pub fn revision(&self) -> String {
+        serde_json::json!([self.version, self.state, self.updated_at]).to_string()
+    }
+
     /// A saga of which only the id is known.
     pub fn named(saga_id: impl Into<String>) -> Self {
         Self { saga_id: saga_id.into(), ..Self::default() }

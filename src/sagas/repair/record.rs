@@ -28,6 +28,9 @@ pub struct RepairOptions {
     by: Option<String>,
     policy: Option<String>,
     pub version: Option<String>,
+    /// Takes the place of the version if the saga's query returns none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revision: Option<String>,
     #[serde(default)]
     pub again: bool,
 }
@@ -53,6 +56,7 @@ impl Task<'_> {
             by: Some(by.to_owned()),
             policy,
             version: self.saga.version.clone(),
+            revision: self.saga.version.is_none().then(|| self.saga.revision()),
             again: self.again(),
         }
     }

@@ -302,14 +302,13 @@ async fn start(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Optio
 async fn moved(tx: &mut AuditedTx<'_>, begin: RepairAttempt<'_>) -> Result<Option<Refusal>> {
     let ids = [begin.saga.saga_id.clone()];
     let found = sagas::find_in_savepoint(tx, begin.definition, &ids).await??;
-    let fence = |saga: &Saga| (saga.version.clone(), saga.state.clone(), saga.updated_at);
     let moved = match found.as_slice() {
         [] => "the saga no longer exists".to_owned(),
         [_, _, ..] => {
             let why = format!("the saga.{} query returned more than one row for it", begin.definition.name);
             return Ok(Some(Refusal::new("ambiguous", why)));
         }
-        [now] if fence(now) == fence(begin.saga) => return Ok(None),
+        [now] if now.revision() == begin.saga.revision() => return Ok(None),
         [now] => match (&begin.saga.version, &now.version) {
             (Some(before), Some(now)) if before != now => {
                 format!("the saga has changed: it is at version {now}, not {before}")

@@ -2,7 +2,8 @@
 
 use nix::sys::signal::Signal;
 
-use super::{HELD, Team};
+use super::{HELD, Process, Team};
+use crate::saga::repair;
 use crate::support::command::{Running, Whizbang};
 use crate::support::pooler::Pooler;
 use crate::support::row::Row;
@@ -201,10 +202,23 @@ async fn a_runner_without_its_grants_says_which_it_needs() {
 #[tokio::test]
 async fn a_takeover_does_not_get_past_a_canary_that_failed() {
     let team = Team::new().await;
-    team.db.insert(Row::live_instance()).await;
     team.dead_letters(6).await;
     let first = team.start_runner().await;
-    let requester = team.change(&["replay", "--all", "--expect", "6", "--canary", "2", "--yes"]).spawn();
+    fail_the_canary_between_runners(&team, first, &["replay", "--all", "--expect", "6"]).await;
+}
+
+#[tokio::test]
+async fn a_takeover_of_a_plan_does_not_start_another_canary() {
+    let team = Team::new().await;
+    team.dead_letters(6).await;
+    let first = team.start_runner().await;
+    let plan = team.change(&["replay", "--all", "--plan-only", "-o", "ids"]).run().expect_status(0).stdout;
+    fail_the_canary_between_runners(&team, first, &["operation", "apply", plan.trim()]).await;
+}
+
+async fn fail_the_canary_between_runners(team: &Team, first: Process, change: &[&str]) {
+    team.db.insert(Row::live_instance()).await;
+    let requester = team.change(change).args(["--canary", "2", "--canary-wait", "30s", "--yes"]).spawn();
     team.db.until("SELECT count(*) = 2 FROM wh_outbox").await;
     first.running.signal(Signal::SIGTERM);
     first.running.wait();
@@ -241,6 +255,71 @@ async fn cancelling_without_a_runner_prevents_the_takeover() {
     assert!(!requester.wait().expect_status(6).stderr.contains("nothing was changed"));
     team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
     assert!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await < 12);
+}
+
+#[tokio::test]
+async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
+    let team = Team::new().await;
+    let runner = team.start_runner().await;
+    let requester = slow_replay(&team).await;
+    runner.running.signal(Signal::SIGKILL);
+    runner.running.wait();
+    let id: String = team.db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
+    let cancel = team.change(&["operation", "cancel", &id]).spawn();
+    team.db.until("SELECT bool_or(is_abandoned) FROM whizbang_operator.requests").await;
+    team.db.execute("UPDATE whizbang_operator.runners SET expected_until = now()").await;
+    assert!(cancel.wait().expect_status(8).stderr.contains("no other runner will continue it"));
+    requester.wait().expect_status(6);
+    team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    assert!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await < 12);
+    assert_eq!(team.db.scalar::<i64>(OPEN).await, 0);
+}
+
+#[tokio::test]
+async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
+    let team = Team::new().await;
+    let runner = team.start_runner().await;
+    team.dead_letters(2).await;
+    let plan =
+        team.change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"]).run().expect_status(0).stdout;
+    runner.running.signal(Signal::SIGTERM);
+    runner.running.wait();
+    let once = || team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
+    once();
+    let apply = team.change(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"]).spawn();
+    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    let cancel = team.change(&["operation", "cancel", plan.trim()]).spawn();
+    assert!(apply.wait().expect_status(6).stderr.contains("was cancelled"));
+    team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    once();
+    cancel.wait().expect_status(0);
+    assert_eq!(team.held().await, 0);
+}
+
+#[tokio::test]
+async fn an_interrupted_repair_is_left_to_a_person() {
+    for needs_approval in [false, true] {
+        let (db, id) = repair::paid("PAID").await;
+        let folder = tempfile::tempdir().unwrap();
+        // The script runs until the test ends.
+        let wait = format!("while [ -d '{}' ]; do sleep 0.1; done", folder.path().display());
+        let team = Team::of(db, &repair::config("", &repair::script(folder.path(), &wait))).await;
+        let first = team.start_runner().await;
+        let command = match needs_approval {
+            true => team.change(&["operation", "apply", &team.approved_compensation(&id).await]),
+            false => team.change(&["saga", "compensate", &id, "--again"]),
+        };
+        let command = command.args(["--yes"]);
+        let requester = command.spawn();
+        repair::begun(folder.path()).await;
+        first.running.signal(Signal::SIGKILL);
+        team.db.execute("UPDATE whizbang_operator.runners SET expected_until = now()").await;
+        let _second = team.start_runner().await;
+        let said = requester.wait().expect_status(6).stderr;
+        assert!(said.contains("stopped during the repair"), "{said}");
+        assert!(said.contains(&format!("saga compensate {id}")), "{said}");
+        assert_eq!(repair::keys(folder.path()).len(), 1);
+    }
 }
 
 #[tokio::test]

@@ -80,6 +80,21 @@ impl Team {
         ids
     }
 
+    /// Makes compensations need approval, requests one and approves it. Returns the operation's id.
+    async fn approved_compensation(&self, saga_id: &str) -> String {
+        self.db
+            .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)")
+            .await;
+        let approver = role(&self.db, &self.config, &["--approver"]).await;
+        self.request(&["saga", "compensate", saga_id]).expect_status(5);
+        let listed = self.command(&self.requester, &["operation", "list", "-o", "ids"]).run().stdout;
+        let operation = listed.trim();
+        self.request(&["operation", "apply", operation]).expect_status(5);
+        let approve = ["operation", "approve", operation, "--reason", "checked", "--yes"];
+        self.command(&approver, &approve).run().expect_status(0);
+        operation.to_owned()
+    }
+
     async fn held(&self) -> i64 {
         self.db.scalar(HELD).await
     }
@@ -380,24 +395,44 @@ async fn a_repair_runs_with_the_runners_configuration() {
 }
 
 #[tokio::test]
-async fn a_repair_can_wait_for_approval() {
+async fn an_approved_repair_is_recorded_under_its_requester_whichever_runner_applies_it() {
+    let (db, id) = saga::repair::paid("PAID").await;
+    let mut team = Team::of(db, &saga::repair::by_sql()).await;
+    team.db.insert(Row::outbox().stream(id.parse().unwrap())).await;
+    let first = team.start_runner().await;
+    let operation = team.approved_compensation(&id).await;
+    assert_eq!(team.db.scalar::<String>("SELECT state FROM checkouts").await, "PAID");
+    drop(first);
+    team.runner = role(&team.db, &team.config, &["--runner"]).await;
+    let _second = team.start_runner().await;
+    team.request(&["operation", "apply", &operation]).expect_status(0);
+    assert_eq!(team.db.scalar::<String>("SELECT state FROM checkouts").await, "COMPENSATED");
+    let holds =
+        "SELECT array_agg(database_role) FROM whizbang_operator.operations WHERE parent_id IS NOT NULL";
+    assert_eq!(team.db.scalar::<Vec<String>>(holds).await, [team.requester.name.as_str()]);
+    team.audit_log_is_intact();
+}
+
+#[tokio::test]
+async fn a_saga_that_changes_during_the_prompt_is_not_repaired() {
     let (db, id) = saga::repair::paid("PAID").await;
     let team = Team::of(db, &saga::repair::by_sql()).await;
-    team.db
-        .execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)")
-        .await;
-    let approver = role(&team.db, &team.config, &["--approver"]).await;
     let _runner = team.start_runner().await;
-    team.request(&["saga", "compensate", &id]).expect_status(5);
-    let listed = team.command(&team.requester, &["operation", "list", "-o", "ids"]).run().stdout;
-    let operation = listed.trim();
-    team.request(&["operation", "apply", operation]).expect_status(5);
-    let approve = ["operation", "approve", operation, "--reason", "checked", "--yes"];
-    team.command(&approver, &approve).run().expect_status(0);
-    assert_eq!(team.db.scalar::<String>("SELECT state FROM checkouts").await, "PAID");
-    team.request(&["operation", "apply", operation]).expect_status(0);
-    assert_eq!(team.db.scalar::<String>("SELECT state FROM checkouts").await, "COMPENSATED");
-    team.audit_log_is_intact();
+    let command = team.change(&["saga", "compensate", &id]);
+    let compensate = || {
+        let mut terminal = command.spawn_on_terminal();
+        terminal.expect("[y/N]");
+        terminal
+    };
+    let (mut stale, state) = (compensate(), "SELECT state FROM checkouts");
+    team.db.execute("UPDATE checkouts SET state = 'COMPLETED', version = version + 1").await;
+    stale.send_line("y");
+    assert!(stale.finish().expect_status(6).stdout.contains("has changed since the preview"));
+    assert_eq!(team.db.scalar::<String>(state).await, "COMPLETED");
+    let mut current = compensate();
+    current.send_line("y");
+    current.finish().expect_status(0);
+    assert_eq!(team.db.scalar::<String>(state).await, "COMPENSATED");
 }
 
 #[tokio::test]
@@ -436,8 +471,8 @@ async fn monitoring_shows_the_runner_once_one_has_registered() {
     team.db
         .execute(
             "UPDATE whizbang_operator.runners SET seen_at = now() - interval '5 minutes', expected_until = now();
-             INSERT INTO whizbang_operator.requests (request_id, service, database_role, submitted_at, expires_at)
-             VALUES (gen_random_uuid(), 'orders_svc', 'ada', now() - interval '1 minute', now() + interval '1 hour')",
+             INSERT INTO whizbang_operator.requests (request_id, operation_id, service, database_role, submitted_at, expires_at)
+             VALUES (gen_random_uuid(), gen_random_uuid(), 'orders_svc', 'ada', now() - interval '1 minute', now() + interval '1 hour')",
         )
         .await;
     let mut screens = Screens::new();

@@ -68,6 +68,20 @@ async fn the_runner_refuses_what_the_command_line_would_not_send() {
 }
 
 #[tokio::test]
+async fn a_request_cannot_hide_which_operation_it_applies() {
+    let team = Team::new().await;
+    let _runner = team.start_runner().await;
+    team.dead_letters(2).await;
+    let plan =
+        team.change(&["dlq", "hold", "--all", "--plan-only", "-o", "ids"]).run().expect_status(0).stdout;
+    let (id, urn) = (plan.trim(), format!("urn:uuid:{}", plan.trim()));
+    for words in [json!(["operation", "apply", "--", urn]), json!(["operation", "apply", id, "--"])] {
+        assert_eq!(reply(&team, &json!({"words": words})).await["exit_code"], 9, "{words}");
+    }
+    assert_eq!(team.held().await, 0);
+}
+
+#[tokio::test]
 async fn guards_apply_whatever_a_request_says_was_confirmed() {
     let team = Team::new().await;
     let _runner = team.start_runner().await;

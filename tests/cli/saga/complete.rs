@@ -73,6 +73,21 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
 }
 
 #[tokio::test]
+async fn an_approval_does_not_cover_a_changed_saga_that_has_no_version() {
+    let (db, id) = paid("WAITING").await;
+    db.execute("ALTER TABLE checkouts ALTER version DROP NOT NULL; UPDATE checkouts SET version = NULL")
+        .await;
+    let operation = planned(&db, &id).await;
+    let other = second_person(&db).await;
+    run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+    let apply = ["operation", "apply", &operation, "--yes"];
+    db.execute("UPDATE checkouts SET state = 'PAID'").await;
+    assert!(run(&db, &db.operator_url(), &apply).expect_status(6).stderr.contains("has changed"));
+    db.execute("UPDATE checkouts SET state = 'WAITING'").await;
+    run(&db, &db.operator_url(), &apply).expect_status(0);
+}
+
+#[tokio::test]
 async fn a_saga_with_an_effect_that_is_not_proved_is_not_even_planned() {
     let mut screens = Screens::new();
     let (db, id) = paid("WAITING").await;

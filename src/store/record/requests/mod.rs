@@ -65,7 +65,7 @@ queries! {
 
     // $1 request
     STATUS = ["
-        SELECT q.state, q.state = 'waiting' AND q.expires_at < now() AS is_overdue, q.outcome
+        SELECT q.state, q.state = 'waiting' AND q.expires_at < now() AS is_overdue, q.is_abandoned, q.outcome
         FROM whizbang_operator.requests AS q
         WHERE q.request_id = $1"];
 }
@@ -103,6 +103,8 @@ pub struct Status {
     pub state: String,
     /// Whether it is still waiting after its expiry time.
     pub is_overdue: bool,
+    /// Whether it ends with its current runner.
+    pub is_abandoned: bool,
     pub outcome: Option<Json<Reply>>,
 }
 
@@ -133,6 +135,8 @@ pub struct Runner {
 #[derive(FromRow)]
 pub struct Claimed {
     pub request_id: Uuid,
+    /// The operation that it starts or continues.
+    pub operation_id: Uuid,
     pub database_role: String,
     /// Including this one.
     pub attempts: i32,
@@ -175,7 +179,7 @@ impl Store {
             == [(true,)])
     }
 
-    /// Keeps other runners from continuing an operation whose runner is gone. Returns whether there was one.
+    /// Keeps runners from starting or taking over this role's requests for an operation. Returns whether it had any.
     pub async fn abandon_request(&mut self, operation: Uuid) -> Result<bool> {
         Ok(self.unaudited::<(bool,)>("stop the request", statement(ABANDON).bind(operation)).await?
             == [(true,)])

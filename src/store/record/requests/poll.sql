@@ -1,4 +1,4 @@
--- One poll of a runner: renews its heartbeat, ends the requests that are too old, and claims some of the others.
+-- One poll of a runner: renews its heartbeat, ends the requests that are too old or abandoned, and claims some of the others.
 --
 -- A running request is orphaned if its runner has stopped, has been silent for 10 seconds, or is this one and no longer
 -- works on it. Running it again is safe, because its id is that of its operation.
@@ -13,7 +13,7 @@ WITH heartbeat AS (
 ), free AS MATERIALIZED (
     SELECT q.request_id, q.database_role, q.command #>> '{words,0}' = 'operation' AND q.command #>> '{words,1}' = 'cancel' AS is_cancel,
            CASE q.state WHEN 'waiting' THEN q.expires_at < now()
-                        ELSE (r.seen_at > now() - interval '10 minutes') IS NOT TRUE OR q.attempts >= 10
+                        ELSE q.is_abandoned OR (r.seen_at > now() - interval '10 minutes') IS NOT TRUE OR q.attempts >= 10
            END AS is_over
     FROM whizbang_operator.requests AS q
     LEFT JOIN whizbang_operator.runners AS r ON r.runner_id = q.runner_id
@@ -22,7 +22,7 @@ WITH heartbeat AS (
            OR (r.seen_at > now() - interval '10 seconds' AND r.expected_until > now()) IS NOT TRUE)
     FOR NO KEY UPDATE OF q SKIP LOCKED
 ), expired AS (
-    UPDATE whizbang_operator.requests AS q SET state = 'expired', command = NULL
+    UPDATE whizbang_operator.requests AS q SET state = CASE WHEN q.is_abandoned THEN 'cancelled' ELSE 'expired' END, command = NULL
     WHERE q.request_id IN (SELECT free.request_id FROM free WHERE free.is_over)
 ), queued AS (
     -- One role gets at most four of the slots.
@@ -37,4 +37,4 @@ SET state = 'running', runner_id = $1, runner_role = session_user, attempts = q.
 WHERE q.request_id IN ((SELECT queued.request_id FROM queued WHERE queued.slot <= 4 ORDER BY 1 LIMIT $7::int)
                        -- A cancellation needs no slot, because it frees one.
                        UNION ALL SELECT free.request_id FROM free WHERE free.is_cancel AND NOT free.is_over)
-RETURNING q.request_id, q.database_role::text, q.attempts, coalesce(q.command, 'null')::text AS command
+RETURNING q.request_id, q.operation_id, q.database_role::text, q.attempts, coalesce(q.command, 'null')::text AS command
