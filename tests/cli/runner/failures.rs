@@ -272,7 +272,8 @@ async fn cancelling_right_after_a_runner_was_killed_prevents_the_takeover() {
     requester.wait().expect_status(6);
     team.command(&team.runner, &["runner", "--once"]).run().expect_status(0);
     assert!(team.db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await < 12);
-    assert_eq!(team.db.scalar::<i64>(OPEN).await, 0);
+    let states = "SELECT array_agg(DISTINCT state) FROM whizbang_operator.requests";
+    assert_eq!(team.db.scalar::<Vec<String>>(states).await, ["cancelled"]);
 }
 
 #[tokio::test]
