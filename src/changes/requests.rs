@@ -223,7 +223,7 @@ pub async fn report_earlier_attempt(
                 Err(Error::new(ExitStatus::Declined, "the plan is approved, but not applied yet")
                     .hint(format!("run {}", command!("operation apply {id}"))))
             }
-            "running" if operation.plan_digest.is_none() => Err(interrupted_repair(operation)),
+            "running" if operation.plan_digest.is_none() => Err(interrupted_repair(id, operation)),
             _ => Ok(Conclusion { made: (tally.done > 0).then_some(id), ..status(tally).into() }),
         }
     })
@@ -231,11 +231,14 @@ pub async fn report_earlier_attempt(
 }
 
 /// The error for a repair whose runner stopped. A person has to decide whether it continues.
-pub fn interrupted_repair(operation: &Operation) -> Error {
+pub fn interrupted_repair(id: Uuid, operation: &Operation) -> Error {
     let (repair, saga_id) =
         (&operation.action, quote(operation.selection["saga_id"].as_str().unwrap_or("ID")));
-    Error::conflict("the runner stopped during the repair").hint(format!(
-        "run {}; without --again, it checks the repair's progress and won't repeat any work",
-        command!("saga {repair} {saga_id}")
-    ))
+    // The original command line may have had `--again`, which would repeat the repair.
+    let check = match operation.is_open() {
+        true => command!("operation apply {id}"),
+        false => command!("saga {repair} {saga_id}"),
+    };
+    Error::conflict("the runner stopped during the repair")
+        .hint(format!("run {check}; it checks the repair's progress and won't repeat any work"))
 }

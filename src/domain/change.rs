@@ -68,6 +68,11 @@ pub enum Action {
 }
 
 impl Action {
+    /// Whether it repairs a single saga.
+    pub const fn is_repair(self) -> bool {
+        matches!(self, Self::Compensate | Self::Complete)
+    }
+
     /// Whether `undo` takes it back. Deleted rows have a `restore` of their own, and an undo is reversed by making the
     /// change again.
     pub const fn can_be_undone(self) -> bool {

@@ -225,8 +225,8 @@ async fn execute(
             if !operation.is_open() {
                 return report_earlier_attempt(context, id, &operation, false).await;
             }
-            if matches!(operation.action(), Some(Action::Compensate | Action::Complete)) {
-                return Err(interrupted_repair(&operation));
+            if operation.action().is_some_and(Action::is_repair) {
+                return Err(interrupted_repair(id, &operation));
             }
         }
     }

@@ -11,7 +11,6 @@ use crate::changes::bulk::{self, PlanOptions};
 use crate::changes::{OneStep, report, verbs, warn_of_unused};
 use crate::commands::saga;
 use crate::context::Context;
-use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::Result;
@@ -66,7 +65,7 @@ impl Apply {
         request: &Request,
         pace: Pace,
     ) -> Result<Conclusion> {
-        if matches!(request.action, Action::Compensate | Action::Complete) {
+        if request.action.is_repair() {
             warn_of_unused(context.console, self.pace.between_chunks(), "on a saga repair");
             return saga::by_hand::apply(context, request).await;
         }

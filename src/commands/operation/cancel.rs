@@ -4,13 +4,14 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::show::{find_open, inherit_reason};
-use crate::changes::{OneStep, Prompt, bulk, follow_up, report};
+use crate::changes::{OneStep, Prompt, bulk, check_expected, follow_up, report};
 use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::tools::ids::parse_uuid;
 use crate::error::{ExitStatus, Result};
 use crate::flags::reason::ChangeFlags;
 use crate::store::Request;
+use crate::store::record::repairs;
 
 /// How many lock timeouts to wait for running chunks.
 const TRIES: u32 = 30;
@@ -29,18 +30,17 @@ impl Cancel {
     /// Cancels the operation once any running chunk has committed. There is no prompt, because this only stops work.
     pub async fn run(mut self, context: &mut Context<'_>) -> Result<Conclusion> {
         context.console.layout().shown(&report::RESULTS)?;
-        let mut is_abandoned = false;
-        if context.is_requester() && !self.change.dry_run {
-            if context.store.cancel_request(self.id).await? {
-                context.console.note("cancelled the request before it changed anything");
-                return Ok(ExitStatus::Ok.into());
-            }
-            // This takes effect at once, whereas the cancellation itself needs a runner.
-            is_abandoned = context.store.abandon_request(self.id).await?;
+        let withdraws = context.is_requester() && !self.change.dry_run;
+        if withdraws && context.store.cancel_request(self.id).await? {
+            context.console.note("cancelled the request before it changed anything");
+            return Ok(ExitStatus::Ok.into());
         }
         let operation = find_open(context, self.id).await?;
         inherit_reason(context, &mut self.change, &operation);
         let step = OneStep::on_operation(context, self.id, &operation, &self.change)?;
+        check_expected(operation.tally().matched(), self.change.expect)?;
+        // This takes effect at once, whereas the cancellation itself needs a runner.
+        let is_abandoned = withdraws && context.store.abandon_request(self.id).await?;
         step.prompt(Prompt::Never).run(context, cancel).await.map_err(|error| match error.status() {
             ExitStatus::Unavailable if is_abandoned => {
                 error.hint("the operation stays open, but no other runner will continue it")
@@ -60,6 +60,7 @@ async fn cancel(context: &mut Context<'_>, request: &Request) -> Result<Conclusi
             ended => break ended?,
         }
         find_open(context, id).await?;
+        context.store.read_bare(async |tx| repairs::require_no_effect(tx, request).await).await?;
     };
     let reported = report::report_recorded(context, id, request.action.name(), tally).await;
     follow_up(context.console, request.action, id, tally);

@@ -84,8 +84,9 @@ impl ByHand {
         let task = Task { definition: &definition, saga: &saga, invariant: &invariant, repair, by };
         let mut questions = Questions::at(RATE);
         let plan = plan(context, &task, &service, &known, &mut questions).await?;
-        let (is_ready, recorded) =
+        let (is_ready, mut recorded) =
             (plan.result == ItemResult::Pending, task.recorded(&task.key(service.clone())));
+        recorded.revision = Some(saga.revision());
         let can_be_planned = match needs_approval && !is_ready {
             true => Err(Error::conflict(format!("nothing was planned: {}", plan.message))),
             false => Ok(()),
@@ -146,16 +147,12 @@ pub async fn apply(context: &mut Context<'_>, request: &Request) -> Result<Concl
         return Err(repair::not_one(saga_id, &[]));
     };
     // The approval covers this version only, so the repair does not start if the saga has changed since.
-    if version.is_none() && revision.is_some_and(|planned| planned != saga.revision()) {
-        return Err(Error::conflict(
-            "nothing was changed: the saga has changed since the repair was planned",
-        ));
-    }
     saga.version = version;
     let by = By::Person { again };
     let task = Task { definition: &definition, saga: &saga, invariant, repair, by };
     let planned = Request { named: vec![saga_id.to_owned()], ..request.clone() };
-    let repaired = repair::run_planned(context, &task, &planned, &mut Questions::at(RATE)).await?;
+    let repaired =
+        repair::run_planned(context, &task, &planned, revision.as_deref(), &mut Questions::at(RATE)).await?;
     finish(context, &definition, request.action, repaired).await
 }
 

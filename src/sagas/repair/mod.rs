@@ -86,7 +86,7 @@ pub async fn run(
             match attempt(
                 context,
                 task,
-                AttemptContext { key: &key, request: &request, planned: None },
+                AttemptContext { key: &key, request: &request, planned: None, revision: None },
                 questions,
             )
             .await
@@ -102,7 +102,7 @@ pub async fn run(
     end(context, task, &key, &request, false, &attempted).await
 }
 
-/// Carries out a repair that an approver has approved.
+/// Carries out a repair that an approver has approved for this `revision` of the saga.
 ///
 /// A refusal before the repair has started is a conflict (6): nothing has changed, and the approval stays valid.
 /// Without an approval it fails with declined (5).
@@ -110,6 +110,7 @@ pub async fn run_planned(
     context: &mut Context<'_>,
     task: &Task<'_>,
     request: &Request,
+    revision: Option<&str>,
     questions: &mut Questions,
 ) -> Result<Repaired> {
     let key = key(context, task).await?;
@@ -117,8 +118,13 @@ pub async fn run_planned(
     let by = changes::bulk::by(request);
     let attempted = match &lock {
         Attempt::Held(_) => {
-            attempt(context, task, AttemptContext { key: &key, request, planned: Some(&by) }, questions)
-                .await?
+            attempt(
+                context,
+                task,
+                AttemptContext { key: &key, request, planned: Some(&by), revision },
+                questions,
+            )
+            .await?
         }
         Attempt::Taken(_) => AttemptResult::refused(Refusal::new("locked", LOCKED)),
     };
@@ -169,6 +175,8 @@ struct AttemptContext<'t> {
     request: &'t Request,
     /// Who applies the repair, if it was planned.
     planned: Option<&'t bulk::Attribution>,
+    /// The only revision of the saga that the repair may start from.
+    revision: Option<&'t str>,
 }
 
 async fn attempt(
@@ -178,7 +186,7 @@ async fn attempt(
     questions: &mut Questions,
 ) -> Result<AttemptResult> {
     context.store.progress().under_way(Some(Unfinished::Repair));
-    let AttemptContext { key, request, planned } = this;
+    let AttemptContext { key, request, planned, .. } = this;
     let ids = [key.saga_id.clone()];
     let (mut known, needs_approval) = context
         .store
@@ -286,11 +294,17 @@ async fn confirm(
 async fn make(
     context: &mut Context<'_>,
     task: &Task<'_>,
-    AttemptContext { key, request, planned }: AttemptContext<'_>,
+    AttemptContext { key, request, planned, revision }: AttemptContext<'_>,
     begun: Option<&RecordedRepair>,
     held: &mut Held,
     questions: &mut Questions,
 ) -> Result<AttemptResult> {
+    if revision.is_some_and(|approved| approved != task.saga.revision()) {
+        return Ok(AttemptResult::refused(Refusal::new(
+            "moved",
+            "the saga has changed since the repair was planned",
+        )));
+    }
     let call = match task.call() {
         Ok(call) => call,
         Err(refusal) => return Ok(AttemptResult::refused(refusal)),

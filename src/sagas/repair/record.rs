@@ -28,7 +28,7 @@ pub struct RepairOptions {
     by: Option<String>,
     policy: Option<String>,
     pub version: Option<String>,
-    /// Takes the place of the version if the saga's query returns none.
+    /// The revision of the saga that an approval covers. Only plans have one, except those of 0.1.0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub revision: Option<String>,
     #[serde(default)]
@@ -56,7 +56,7 @@ impl Task<'_> {
             by: Some(by.to_owned()),
             policy,
             version: self.saga.version.clone(),
-            revision: self.saga.version.is_none().then(|| self.saga.revision()),
+            revision: None,
             again: self.again(),
         }
     }

@@ -9,6 +9,7 @@ use uuid::Uuid;
 use super::bulk::{self, Attribution};
 use super::{approvals, operations};
 use crate::domain::change::{ItemResult, Outcome};
+use crate::domain::printed::command;
 use crate::domain::saga::call::{Call, Callee};
 use crate::domain::saga::repair::{self, Key, RecordedRepair, State};
 use crate::domain::saga::{Definition, Saga};
@@ -46,6 +47,12 @@ queries! {
         WHERE r.repair_key = $1 AND r.operation_id = $7"];
 
     START = [sql!("record/repairs/start.sql")];
+
+    // The repair that an operation has made, or may have.
+    // $1 operation
+    IN_EFFECT = ["
+        SELECT r.repair_key AS id FROM whizbang_operator.repairs AS r
+        WHERE r.operation_id = $1 AND (r.state IN ('made', 'unknown') OR r.state = 'started' AND r.outside)"];
 }
 
 struct Row {
@@ -199,6 +206,10 @@ impl Store {
         let key = begin.key.id();
         let outside = matches!(call.what, Callee::Command(_));
         let make = async |tx: &mut AuditedTx<'_>| {
+            if begin.planned.is_some() {
+                // A cancellation either comes first and stops the repair, or waits and finds its effect.
+                bulk::lock_operation(tx).await?;
+            }
             if let Some(moved) = moved(tx, begin).await? {
                 return Ok(Err(moved));
             }
@@ -275,6 +286,20 @@ impl Store {
         };
         Ok(self.transact(request, Mode::Apply, end).await?)
     }
+}
+
+/// Fails with conflict (6) if the operation is a repair that may have taken effect.
+pub async fn require_no_effect(tx: &mut ReadTx<'_>, request: &Request) -> Result<()> {
+    let id = request.operation_id;
+    if !request.action.is_repair() {
+        return Ok(());
+    }
+    let in_effect: Vec<Uuid> = tx.ids("read the repair", statement(IN_EFFECT).bind(id)).await?;
+    if in_effect.is_empty() {
+        return Ok(());
+    }
+    Err(Error::conflict("the repair may already have taken effect, so it can't be cancelled")
+        .hint(format!("if it isn't running, record its result with {}", command!("operation apply {id}"))))
 }
 
 /// Records that a repair begins, or says why it does not.

@@ -289,6 +289,8 @@ async fn cancelling_an_operation_withdraws_a_waiting_request_to_apply_it() {
     once();
     let apply = team.change(&["operation", "apply", &plan.trim().to_uppercase(), "--yes"]).spawn();
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
+    team.request(&["operation", "cancel", plan.trim(), "--expect", "1"]).expect_status(6);
+    assert_eq!(team.db.scalar::<i64>(OPEN).await, 1, "a refused cancellation withdraws nothing");
     let cancel = team.change(&["operation", "cancel", plan.trim()]).spawn();
     assert!(apply.wait().expect_status(6).stderr.contains("was cancelled"));
     team.db.until(&format!("SELECT ({OPEN}) = 1")).await;
@@ -318,7 +320,9 @@ async fn an_interrupted_repair_is_left_to_a_person() {
         let _second = team.start_runner().await;
         let said = requester.wait().expect_status(6).stderr;
         assert!(said.contains("stopped during the repair"), "{said}");
-        assert!(said.contains(&format!("saga compensate {id}")), "{said}");
+        let next =
+            if needs_approval { "operation apply".to_owned() } else { format!("saga compensate {id}") };
+        assert!(said.contains(&next) && !said.contains("--again"), "{said}");
         assert_eq!(repair::keys(folder.path()).len(), 1);
     }
 }

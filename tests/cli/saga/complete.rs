@@ -1,6 +1,7 @@
 //! `saga complete`: by two people, where every effect is proved, once.
 
 use serde_json::{Value, json};
+use sqlx::{Connection, Executor};
 
 use super::repair::{by_sql, paid};
 use crate::migrate::{migrate, psql};
@@ -31,6 +32,12 @@ async fn planned(db: &TestDatabase, id: &str) -> String {
         .await
 }
 
+async fn approved(db: &TestDatabase, id: &str) -> String {
+    let operation = planned(db, id).await;
+    run(db, &second_person(db).await, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+    operation
+}
+
 async fn state(db: &TestDatabase) -> String {
     db.scalar("SELECT state FROM checkouts").await
 }
@@ -59,9 +66,7 @@ async fn nobody_completes_a_saga_alone() {
 async fn an_approval_covers_only_the_saga_version_that_was_planned() {
     let mut screens = Screens::new();
     let (db, id) = paid("WAITING").await;
-    let operation = planned(&db, &id).await;
-    let other = second_person(&db).await;
-    run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+    let operation = approved(&db, &id).await;
     db.execute("UPDATE checkouts SET version = 9").await;
     let apply = ["operation", "apply", &operation, "--yes"];
     let output = run(&db, &db.operator_url(), &apply).expect_status(6);
@@ -73,18 +78,51 @@ async fn an_approval_covers_only_the_saga_version_that_was_planned() {
 }
 
 #[tokio::test]
-async fn an_approval_does_not_cover_a_changed_saga_that_has_no_version() {
+async fn an_approval_does_not_cover_a_saga_that_changed_without_a_new_version() {
     let (db, id) = paid("WAITING").await;
-    db.execute("ALTER TABLE checkouts ALTER version DROP NOT NULL; UPDATE checkouts SET version = NULL")
-        .await;
-    let operation = planned(&db, &id).await;
-    let other = second_person(&db).await;
-    run(&db, &other, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+    let operation = approved(&db, &id).await;
     let apply = ["operation", "apply", &operation, "--yes"];
     db.execute("UPDATE checkouts SET state = 'PAID'").await;
     assert!(run(&db, &db.operator_url(), &apply).expect_status(6).stderr.contains("has changed"));
     db.execute("UPDATE checkouts SET state = 'WAITING'").await;
     run(&db, &db.operator_url(), &apply).expect_status(0);
+}
+
+#[tokio::test]
+async fn cancelling_stops_a_started_repair_or_says_that_it_is_too_late() {
+    for is_too_late in [false, true] {
+        let (db, id) = paid("PAID").await;
+        db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('compensate', 0)")
+            .await;
+        // A compensation probes between its start and its effect, and again afterwards. One of them waits for this lock.
+        let pause = format!(
+            "FROM captures WHERE checkout = $1::uuid AND (SELECT count(pg_advisory_xact_lock_shared(7)) \
+             FROM whizbang_operator.repairs WHERE state = '{}') >= 0",
+            if is_too_late { "made" } else { "started" }
+        );
+        let config = by_sql()
+            .replace("AS captures FROM captures WHERE checkout = $1::uuid", &format!("AS captures {pause}"));
+        let command = |args: &[&str]| {
+            Whizbang::new(&db).config(&config).args(args.iter().copied()).args(["--reason", "r", "--yes"])
+        };
+        command(&["saga", "compensate", &id]).run().expect_status(5);
+        let operation: String =
+            db.scalar("SELECT operation_id::text FROM whizbang_operator.operations").await;
+        run(&db, &second_person(&db).await, &["operation", "approve", &operation, "--yes"]).expect_status(0);
+        let mut blocker = sqlx::PgConnection::connect(&db.url()).await.unwrap();
+        blocker.execute("SELECT pg_advisory_lock(7)").await.unwrap();
+        let apply = command(&["operation", "apply", &operation, "--lock-timeout", "1m"]);
+        let applying = apply.spawn();
+        db.until("SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'advisory'").await;
+        let cancelled = command(&["operation", "cancel", &operation]).run();
+        blocker.close().await.unwrap();
+        let expected = if is_too_late { (6, 0, "COMPENSATED") } else { (0, 6, "PAID") };
+        assert_eq!(
+            (cancelled.status, applying.wait().status, state(&db).await.as_str()),
+            expected,
+            "{cancelled:#?}"
+        );
+    }
 }
 
 #[tokio::test]

@@ -22,6 +22,7 @@ pub use self::reserve::reserved;
 pub use self::standing::{Operation, ResultGroup, operation, results, totals};
 pub use self::warnings::{statuses, warnings};
 use super::operations::{self, Totals};
+use super::repairs;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::printed::command;
@@ -471,14 +472,15 @@ impl Store {
         .map_err(Error::from)
     }
 
-    /// Cancels the rest of an operation and returns its totals. Fails with conflict (6) if it has already ended, or if
-    /// a chunk outlasts the lock timeout.
+    /// Cancels the rest of an operation and returns its totals. Fails with conflict (6) if it has already ended, if it
+    /// is a repair that may have taken effect, or if a chunk outlasts the lock timeout.
     pub async fn cancel_operation(&mut self, request: &Request, by: &Attribution) -> Result<Tally> {
         self.unreserve(request, by).await?;
         self.transact(request, Mode::Apply, async |tx| {
             let stop = statement(STOP).bind(tx.operation_id());
             tx.execute("wait for chunks in progress", stop).await?;
             lock_operation(tx).await?;
+            repairs::require_no_effect(tx, request).await?;
             let cancel = statement(CANCEL).bind(tx.operation_id());
             tx.execute("cancel the remaining items", cancel).await?;
             append_audit(tx, by).await?;
