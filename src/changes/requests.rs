@@ -8,6 +8,7 @@ use uuid::Uuid;
 use super::outcome::status;
 use super::{approver, follow_up, report};
 use crate::context::{Context, Route};
+use crate::domain::change::Action;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::printed::{command, quote};
 use crate::domain::request::{CommandParts, Confirmed, Presentation, Reply, Submission};
@@ -232,12 +233,12 @@ pub async fn report_earlier_attempt(
 
 /// The error for a repair whose runner stopped. A person has to decide whether it continues.
 pub fn interrupted_repair(id: Uuid, operation: &Operation) -> Error {
-    let (repair, saga_id) =
-        (&operation.action, quote(operation.selection["saga_id"].as_str().unwrap_or("ID")));
+    let saga_id = quote(operation.selection["saga_id"].as_str().unwrap_or("ID"));
     // The original command line may have had `--again`, which would repeat the repair.
-    let check = match operation.is_open() {
-        true => command!("operation apply {id}"),
-        false => command!("saga {repair} {saga_id}"),
+    let check = match operation.action() {
+        _ if operation.is_open() => command!("operation apply {id}"),
+        Some(Action::Compensate) => command!("saga compensate {saga_id}"),
+        _ => command!("operation show {id}"),
     };
     Error::conflict("the runner stopped during the repair")
         .hint(format!("run {check}; it checks the repair's progress and won't repeat any work"))
