@@ -24,7 +24,7 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::store::Request;
 use crate::view::Summary;
 
-const SKIPPED: &str = "The runbook stopped because the step skipped messages. To allow this, add this to the step: allow_skipped = true";
+const SKIPPED: &str = "The runbook stopped because the step skipped messages. To continue anyway, set this in the step: allow_skipped = true";
 
 const FOUND: &str = "The step failed because --fail-if-found or --fail-if-new found a match";
 
