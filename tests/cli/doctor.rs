@@ -187,6 +187,7 @@ async fn inbox_rows_without_state_row_are_a_problem() {
 }
 
 #[tokio::test]
+#[ignore = "needs PgBouncer"]
 async fn a_pooler_a_plain_connection_and_a_superuser_are_found() {
     let db = TestDatabase::new(Era::C).await;
     let pooler = Pooler::new(&db);

@@ -353,6 +353,7 @@ async fn a_second_run_of_the_same_check_ends_at_once() {
 }
 
 #[tokio::test]
+#[ignore = "needs PgBouncer"]
 async fn a_second_run_ends_at_once_behind_a_pooler() {
     let db = captures().await;
     let pooler = Pooler::new(&db);

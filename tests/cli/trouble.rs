@@ -26,8 +26,9 @@ on_every_era!(
     several_schemas_and_none_named,
     a_wrong_schema,
     a_change_whose_commit_is_lost_asks_the_server_what_became_of_it,
-    a_pooler_in_transaction_mode_serves_reads_and_changes,
 );
+// It needs PgBouncer.
+on_every_era!(slow: a_pooler_in_transaction_mode_serves_reads_and_changes);
 // It takes long: two eras are enough.
 on_eras!([era_c C, era_e_plus EPlus] a_server_that_goes_away_at_any_moment_leaves_all_or_nothing);
 

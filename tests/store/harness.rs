@@ -171,6 +171,7 @@ async fn another_role_has_no_rights() {
 }
 
 #[tokio::test]
+#[ignore = "needs PgBouncer"]
 async fn the_pooler_gives_a_transaction_any_session() {
     let db = TestDatabase::empty().await;
     let pooler = Pooler::new(&db);

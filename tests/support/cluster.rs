@@ -147,15 +147,13 @@ impl Cluster {
     }
 }
 
-/// Ensures that PostgreSQL and PgBouncer are installed. Almost every test needs them, so the first to miss them prints
-/// the fix and ends the run.
+/// Ensures that PostgreSQL is installed. Almost every test needs it, so the first to miss it prints the fix and ends the
+/// run.
 #[expect(clippy::exit, reason = "a panic would end one test, and the next would say the same")]
 pub fn need_programs() {
     static SEEN_TO: OnceLock<()> = OnceLock::new();
     SEEN_TO.get_or_init(|| {
-        let mut packages = vec![Package::Server];
-        packages.extend(super::pooler::program().is_none().then_some(Package::Pooler));
-        if let Err(error) = installed(&packages, Binaries::look) {
+        if let Err(error) = installed(&[Package::Server], Binaries::look) {
             // Bypass the harness's output capture.
             let _ = writeln!(std::io::stderr(), "\n{error}; {}", error.hints().join("; "));
             std::process::exit(1);

@@ -1,4 +1,6 @@
 //! PgBouncer in transaction mode in front of the server.
+//!
+//! `cargo test` must pass with PostgreSQL alone, so tests that use this belong to the full suite.
 
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::PathBuf;
@@ -76,7 +78,11 @@ impl Drop for Pooler {
     }
 }
 
-pub(super) fn program() -> Option<PathBuf> {
+fn program() -> Option<PathBuf> {
+    if let Some(chosen) = std::env::var_os("WHIZBANG_PGBOUNCER") {
+        return Some(chosen.into());
+    }
+
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path)
         .chain([PathBuf::from("/usr/sbin")])

@@ -179,6 +179,7 @@ async fn a_runner_reconnects_and_continues() {
 }
 
 #[tokio::test]
+#[ignore = "needs PgBouncer"]
 async fn a_runner_works_through_a_transaction_pooler() {
     let team = Team::new().await;
     let runner = Whizbang::new(&team.db).args(["runner"]);
