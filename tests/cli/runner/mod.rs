@@ -1,5 +1,6 @@
 //! Requesters have no write privileges. They use the usual commands, and a runner makes their changes.
 
+mod access;
 mod failures;
 mod untrusted;
 
