@@ -1,11 +1,12 @@
 //! A verb without its type, so that the engine is compiled once rather than once for each verb.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::LocalBoxFuture;
 use serde_json::Value;
 use uuid::Uuid;
 
+use super::precedence::LapsedObjections;
 use super::{OnLocked, Subject, Verb, items};
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::tables::WorkTable;
@@ -40,12 +41,14 @@ pub trait AnyVerb {
     fn chunk(&self, capabilities: &Capabilities) -> u32;
     fn is_shared(&self) -> bool;
 
-    /// Plans without locks. `describe` also fetches the subjects.
+    /// Plans without locks. `earlier` has the dead letters that earlier batches of the same preview would change, and
+    /// `describe` also fetches the subjects.
     fn forecast<'a>(
         &'a self,
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         terms: Terms<'a>,
+        earlier: &'a BTreeSet<Uuid>,
         describe: bool,
     ) -> LocalBoxFuture<'a, Result<Forecast>>;
 
@@ -89,11 +92,13 @@ impl<V: Verb> AnyVerb for V {
         tx: &'a mut ReadTx<'_>,
         ids: &'a [Uuid],
         terms: Terms<'a>,
+        earlier: &'a BTreeSet<Uuid>,
         describe: bool,
     ) -> LocalBoxFuture<'a, Result<Forecast>> {
         Box::pin(async move {
             let mut planned = self.plan(tx, ids).await?;
             let subjects = if describe { self.subjects(tx, &planned).await? } else { BTreeMap::new() };
+            LapsedObjections::take_from(&mut planned, terms.overrides, earlier);
             items::object_to_count(&mut planned, terms.expected);
             self.judge_batch(&mut planned, terms.overrides);
             Ok(Forecast { items: planned.into_iter().map(|item| item.map_facts(drop)).collect(), subjects })

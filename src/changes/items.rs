@@ -1,10 +1,13 @@
 //! Changes a batch of items: lock, plan under the locks, then refuse or apply.
 
+use std::collections::BTreeSet;
+
 use uuid::Uuid;
 
 use super::any_verb::Terms;
 use super::locked::{self, OnLocked};
 use super::outcome::{refused, refused_by_server};
+use super::precedence::LapsedObjections;
 use super::{Verb, side_effects};
 use crate::domain::change::{ItemResult, Objection, Outcome, Planned};
 use crate::error::{Error, Result};
@@ -36,6 +39,8 @@ pub(super) async fn change<V: Verb>(
                 .insert(0, Objection::new("gone", "another session removed the row in the meantime"));
         }
     }
+    // Earlier chunks have been applied, so the plan no longer sees their dead letters as open.
+    let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
     object_to_left_out(&mut planned, overrides, left_out);
     // Only ready items need their locks, so an item that is refused anyway gets no objection for a lock.
     for item in &mut planned {
@@ -57,12 +62,12 @@ pub(super) async fn change<V: Verb>(
     verb.judge_batch(&mut planned, overrides);
     let ready: Vec<(i32, &Planned<V::Facts>)> =
         ordinals.iter().copied().zip(&planned).filter(|(_, item)| item.ready(overrides)).collect();
-    let mut changed = apply_each(tx, verb, &ready).await?.into_iter();
+    let mut changed =
+        apply_each(tx, verb, &ready, |item| lapsed.of(item, overrides).cloned()).await?.into_iter();
     let mut outcomes = Vec::with_capacity(planned.len());
     for (nth, item) in planned.iter().enumerate() {
         let outcome = if item.ready(overrides) { changed.next() } else { Some(refused(item, overrides)) };
-        let mut outcome =
-            outcome.ok_or_else(|| Error::bug(format!("{} lost an item", verb.action().name())))?;
+        let mut outcome = outcome.ok_or_else(|| lost_an_item(verb))?;
         if deferred.contains(&nth) {
             outcome.result = ItemResult::Pending;
         }
@@ -73,10 +78,13 @@ pub(super) async fn change<V: Verb>(
 
 /// Applies the items together. If the server refuses that, applies them one by one, so that one bad item does not stop
 /// the rest.
+///
+/// `precedence` returns the objection to an item that has to wait for another.
 async fn apply_each<V: Verb>(
     tx: &mut AuditedTx<'_>,
     verb: &V,
     ready: &[(i32, &Planned<V::Facts>)],
+    precedence: impl Fn(&Planned<V::Facts>) -> Option<Objection>,
 ) -> Result<Vec<Outcome>> {
     if ready.is_empty() {
         return Ok(Vec::new());
@@ -84,14 +92,49 @@ async fn apply_each<V: Verb>(
     if let Ok(outcomes) = tx.attempt(async |tx| apply(tx, verb, ready).await).await? {
         return Ok(outcomes);
     }
-    let mut outcomes = Vec::with_capacity(ready.len());
-    for one in ready {
-        match tx.attempt(async |tx| apply(tx, verb, std::slice::from_ref(one)).await).await? {
-            Ok(outcome) => outcomes.extend(outcome),
-            Err(why) => outcomes.push(refused_by_server(one.1, &why)),
+
+    let mut outcomes: Vec<Option<Outcome>> = vec![None; ready.len()];
+    let mut changed = BTreeSet::new();
+    loop {
+        let may_go = |&index: &usize| {
+            let awaited = precedence(ready[index].1).and_then(|objection| objection.lapses_with);
+            outcomes[index].is_none() && awaited.is_none_or(|letter| changed.contains(&letter))
+        };
+        let next: Vec<usize> = (0..ready.len()).filter(may_go).collect();
+        if next.is_empty() {
+            break;
+        }
+
+        for index in next {
+            let (_, item) = ready[index];
+            let attempt = tx.attempt(async |tx| apply(tx, verb, &ready[index..=index]).await).await?;
+            let outcome = match attempt {
+                Ok(mut outcome) => outcome.pop().ok_or_else(|| lost_an_item(verb))?,
+                Err(why) => refused_by_server(item, &why),
+            };
+            if outcome.result == ItemResult::Done {
+                changed.extend(item.dead_letter_id());
+            }
+            outcomes[index] = Some(outcome);
         }
     }
-    Ok(outcomes)
+
+    let held_back = |item: &Planned<V::Facts>| {
+        let objections = precedence(item).into_iter().collect();
+        refused(
+            &Planned::<()> { target: item.target.clone(), objections, ..Planned::unknown(item.named, "") },
+            &[],
+        )
+    };
+    Ok(outcomes
+        .into_iter()
+        .zip(ready)
+        .map(|(outcome, (_, item))| outcome.unwrap_or_else(|| held_back(item)))
+        .collect())
+}
+
+fn lost_an_item(verb: &impl Verb) -> Error {
+    Error::bug(format!("{} lost an item", verb.action().name()))
 }
 
 async fn apply<V: Verb>(

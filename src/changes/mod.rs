@@ -14,6 +14,7 @@ mod items;
 mod locked;
 mod one_step;
 mod outcome;
+mod precedence;
 pub mod report;
 pub mod requests;
 mod requirements;
@@ -71,7 +72,7 @@ pub trait Verb {
         json!({})
     }
 
-    /// Lets the verb adjust what a filter selected.
+    /// Lets the verb adjust what a filter selected, for example to leave out the rows that need no change.
     fn members(&self, selected: Members) -> Members {
         selected
     }

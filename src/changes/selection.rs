@@ -12,7 +12,7 @@ use crate::domain::redact::command_line::redact_argv;
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::unquoted;
 use crate::error::{Error, Result};
-use crate::flags::filters::{DeadLetterFlags, WorkFlags};
+use crate::flags::filters::{DeadLetterFlags, MessageFlags, WorkFlags};
 use crate::flags::ids::IdArgs;
 use crate::flags::reason::ChangeFlags;
 use crate::settings::Settings;
@@ -24,6 +24,8 @@ pub trait Filter: Args {
     type Table: Copy;
 
     fn tables(&self) -> &[Self::Table];
+
+    fn messages(&self) -> &MessageFlags;
 
     /// All conditions except the table, keyed by flag name.
     fn given(&self) -> Map<String, Value>;
@@ -57,6 +59,10 @@ impl Filter for DeadLetterFlags {
         &self.tables
     }
 
+    fn messages(&self) -> &MessageFlags {
+        &self.messages
+    }
+
     fn given(&self) -> Map<String, Value> {
         self.given()
     }
@@ -70,7 +76,7 @@ impl Filter for DeadLetterFlags {
     }
 
     fn members(self, settings: &Settings) -> Result<Members> {
-        Ok(Members::DeadLetters(Box::new(self.filter(settings)?)))
+        Ok(Members::dead_letters(self.filter(settings)?))
     }
 }
 
@@ -81,6 +87,10 @@ impl Filter for WorkFlags {
         &self.tables
     }
 
+    fn messages(&self) -> &MessageFlags {
+        &self.messages
+    }
+
     fn given(&self) -> Map<String, Value> {
         self.given()
     }
@@ -94,7 +104,7 @@ impl Filter for WorkFlags {
     }
 
     fn members(self, settings: &Settings) -> Result<Members> {
-        Ok(Members::WorkRows(Box::new(self.filter(settings)?)))
+        Ok(Members::work_rows(self.filter(settings)?))
     }
 }
 
@@ -153,6 +163,9 @@ impl<F: Filter> Selection<F> {
             ));
         }
         if ids.is_empty() {
+            if !all {
+                filter.messages().refuse_empty_text()?;
+            }
             let selection = json!({"filter": filter.recorded(&context.settings), "all": all});
             let members = verb.members(filter.members(&context.settings)?);
             return changes::run(context, verb, &Chosen::new(members, selection), change, &bulk).await;
@@ -160,7 +173,7 @@ impl<F: Filter> Selection<F> {
         if filtered || all {
             return Err(Error::usage("ids can't be combined with a filter").hint(format!(
                 "pipe in the ids from a filtered list: {}",
-                command!("dlq list --type 'Orders.*' -o ids")
+                command!("dlq list --type 'Orders.*' --limit 100 -o ids")
             )));
         }
         if filter.tables().len() > 1 {

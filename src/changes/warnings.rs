@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use crate::domain::change::{ItemResult, Outcome};
+use crate::domain::example::Example;
 use crate::domain::replay::restore::NEW;
 use crate::domain::signature::masked;
 
@@ -23,7 +24,7 @@ struct WarningKind {
     count: u64,
     /// The id of the first item with this warning.
     named: String,
-    text: String,
+    example: Example,
 }
 
 impl Warnings {
@@ -44,8 +45,9 @@ impl Warnings {
             let kind = self.kinds.entry(masked(text)).or_insert_with(|| WarningKind {
                 count: 0,
                 named: named.to_string(),
-                text: text.clone(),
+                example: Example::new(text),
             });
+            kind.example.add(text);
             kind.count += 1;
         }
     }
@@ -53,15 +55,19 @@ impl Warnings {
     pub fn merge(&mut self, more: Self) {
         for (kind, found) in more.kinds {
             match self.kinds.get_mut(&kind) {
-                Some(known) => known.count += found.count,
+                Some(known) => {
+                    known.count += found.count;
+                    known.example.add(&found.example.text);
+                    known.example.is_shared &= found.example.is_shared;
+                }
                 None => drop(self.kinds.insert(kind, found)),
             }
         }
     }
 
-    /// The most frequent kinds of warnings, each with its count and the text of its first occurrence.
-    pub fn counted(&self) -> impl Iterator<Item = (u64, &str)> {
-        self.kinds().into_iter().take(KINDS).map(|kind| (kind.count, kind.text.as_str()))
+    /// The most frequent kinds of warnings, each with its count and an example.
+    pub fn counted(&self) -> impl Iterator<Item = (u64, String)> {
+        self.kinds().into_iter().take(KINDS).map(|kind| (kind.count, kind.example.to_string()))
     }
 
     fn kinds(&self) -> Vec<&WarningKind> {
@@ -74,17 +80,18 @@ impl Warnings {
     pub fn lines(&self) -> impl Iterator<Item = String> {
         let kinds = self.kinds();
         let more = kinds.len().saturating_sub(PRINTED);
-        let lines = kinds.into_iter().take(PRINTED).map(|WarningKind { count, named, text }| match count {
-            1 => format!("{named}: {text}"),
-            _ => format!("{count} items, such as {named}: {text}"),
-        });
+        let lines =
+            kinds.into_iter().take(PRINTED).map(|WarningKind { count, named, example }| match count {
+                1 => format!("{named}: {}", example.text),
+                _ => format!("{count} items, such as {named}: {}", example.text),
+            });
         lines.chain(
             (more > 0).then(|| format!("other warnings not shown: {more} (use `-o json` to see them all)")),
         )
     }
 
     pub fn value(&self) -> Value {
-        let kind = |WarningKind { count, named, text }: &WarningKind| json!({"count": count, "id": named, "message": text});
+        let kind = |WarningKind { count, named, example }: &WarningKind| json!({"count": count, "id": named, "message": example.text});
         self.kinds().into_iter().map(kind).collect()
     }
 }

@@ -106,8 +106,8 @@ pub fn print(
         .collect();
     let status = context.emit(kind, &rows, &summary)?;
     if shown_groups < groups {
-        context.console.note(&format!(
-            "more groups not shown: {} (rows: {}); raise --limit to see them",
+        context.console.mention_more_groups(format!(
+            "{} (rows: {})",
             groups - shown_groups,
             total - shown_rows
         ));

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::operation::show::find;
 use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::rerun::RerunGuard;
+use crate::changes::verbs::rerun::{Earlier, RerunGuard};
 use crate::changes::verbs::undo::{Options, Undoing, check, items};
 use crate::changes::{self, Chosen};
 use crate::context::Context;
@@ -75,8 +75,8 @@ impl Undo {
             "{action} of {done}, {when} by {actor}: {reason} (operation {id})",
             action = found.action,
             done = items(found.tally().done),
-            when = found.started_at.ago(context.now()),
-            actor = found.actor,
+            when = found.ran_at.ago(context.now()),
+            actor = found.ran_by,
             reason = found.reason,
         );
         if is_older && self.change.yes {
@@ -101,6 +101,7 @@ impl Undo {
             reset_attempts,
             max_attempts,
             rerun: self.rerun,
+            earlier: Earlier::Check,
         });
         let members = Members::DoneBy { operation: id, by_message: method.by_message() };
         let chosen = Chosen::new(members, json!({"operation": id}));

@@ -16,24 +16,28 @@ use crate::store::service::whizbang_schema::Shape;
 const CAP: i32 = 10;
 
 /// The service's recovery from era E on. The database restores outbox messages and projection items. For the rest, C#
-/// derives the handler and the event flag from the message type. Here, every type except `..Command` is an event.
+/// unwraps the message type, and derives the handler and the flags from it. Here, every type except `..Command` is an
+/// event, and a `..Signal` is an ephemeral one.
 const RECOVER_FROM_E_ON: &str = r#"
     SELECT CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN EXISTS (
         SELECT FROM store_inbox_messages(jsonb_build_array(jsonb_build_object(
             'MessageId', d.source_id,
             'HandlerName', substring(type.name FROM '[^.+]+$') || 'Handler',
-            'MessageType', d.message_type,
+            'MessageType', sent.type,
             'Envelope', d.envelope -> 'event_data',
             'Metadata', d.envelope -> 'metadata',
             'Scope', jsonb_path_query_array(d.envelope, '$.event_data.h[*] ? (!(@.ty == 1)).sc.v.Sc') -> -1,
             'StreamId', NULLIF(d.stream_id, '00000000-0000-0000-0000-000000000000'),
             'IsEvent', type.name NOT LIKE '%Command',
+            'Flags', CASE WHEN type.name LIKE '%Signal' THEN 8 ELSE 0 END,
             'Priority', d.envelope #> '{event_data,pri}',
             'SourceServiceId', d.envelope #> '{event_data,sid}',
             'SourceCommitSequence', d.envelope #> '{event_data,sseq}',
             'RecoveredFromDeadLetterId', d.dead_letter_id)), NULL, NULL, now(), 10000))
         ELSE wh_recover_dead_letter(d.dead_letter_id, 10000) END
-    FROM wh_dead_letters AS d, LATERAL (SELECT split_part(d.message_type, ',', 1)) AS type (name)
+    FROM wh_dead_letters AS d,
+         LATERAL (SELECT coalesce(substring(d.message_type FROM 'MessageEnvelope`1\[\[(.+)\]\]'), d.message_type)) AS sent (type),
+         LATERAL (SELECT split_part(sent.type, ',', 1)) AS type (name)
     WHERE d.dead_letter_id = $1"#;
 
 /// An instance of the service. It has its own connection, whose search path begins with the service's schema.

@@ -164,12 +164,14 @@ pub struct Objection {
     pub flag: Option<&'static str>,
     /// Whether a person at a terminal may override it by answering yes to the prompt.
     pub ask: bool,
+    /// A dead letter whose inclusion in the same change removes the reason.
+    pub lapses_with: Option<Uuid>,
 }
 
 impl Objection {
     /// An objection that nothing overrides.
     pub fn new(code: &'static str, message: impl Into<String>) -> Self {
-        Self { code, message: message.into(), flag: None, ask: false }
+        Self { code, message: message.into(), flag: None, ask: false, lapses_with: None }
     }
 
     /// An objection that `flag` overrides, and nothing else.
@@ -177,8 +179,13 @@ impl Objection {
         Self { flag: Some(flag), ..Self::new(code, message) }
     }
 
+    #[must_use]
+    pub fn lapsing_with(self, dead_letter: Uuid) -> Self {
+        Self { lapses_with: Some(dead_letter), ..self }
+    }
+
     /// Whether none of the given flags overrides it.
-    fn stands(&self, overrides: &[&'static str]) -> bool {
+    pub fn stands(&self, overrides: &[&'static str]) -> bool {
         self.flag.is_none_or(|flag| !overrides.contains(&flag))
     }
 
@@ -222,6 +229,10 @@ impl<F> Planned<F> {
     pub fn map_facts<G>(self, change: impl FnOnce(F) -> G) -> Planned<G> {
         let Self { named, target, objections, warnings, effect, facts } = self;
         Planned { named, target, objections, warnings, effect, facts: facts.map(change) }
+    }
+
+    pub fn dead_letter_id(&self) -> Option<Uuid> {
+        self.target.as_ref()?.dead_letter_id
     }
 
     /// An id that names no row.

@@ -14,7 +14,7 @@ pub fn is_build(generation: &str) -> bool {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetter {
-    /// A UUIDv7.
+    /// Usually a UUIDv7, but random if the service refused the message (facts §1.9).
     pub dead_letter_id: Uuid,
     /// The text as stored, usually `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`.
     pub source_table: String,
@@ -79,6 +79,16 @@ pub enum Next {
 }
 
 impl DeadLetter {
+    /// The message's stream. Old producers write the all-zero id to mean "no stream" (facts §6.17).
+    pub fn stream(&self) -> Option<Uuid> {
+        self.stream_id.filter(|stream| !stream.is_nil())
+    }
+
+    /// Sorts dead letters from the oldest to the newest.
+    pub fn chronological_key(&self) -> (Instant, Uuid) {
+        (self.dead_lettered_at, self.dead_letter_id)
+    }
+
     /// What happens to it next, by the rules of its service.
     pub fn next(&self, rules: RecoveryRules) -> Next {
         Next::of(

@@ -45,6 +45,7 @@ static NAMES: Names = Names {
         (27, "awaiting-restore"),
         (28, "receptor-denied"),
         (29, "receptor-quarantined"),
+        (30, "awaiting-stream-head"),
         (99, "unknown"),
     ],
 };
@@ -98,6 +99,8 @@ impl FailureReason {
     pub const RECEPTOR_DENIED: Self = Self(28);
     /// 29: a permission check set this message aside for review. The receptor keeps handling others.
     pub const RECEPTOR_QUARANTINED: Self = Self(29);
+    /// 30: no failure. A received event waits for an earlier one of its stream.
+    pub const AWAITING_STREAM_HEAD: Self = Self(30);
     /// 99: the default of the column, so mostly "never failed".
     pub const UNKNOWN: Self = Self(99);
 }
@@ -129,7 +132,7 @@ mod tests {
         for (number, kebab) in NAMES.entries {
             assert_eq!(kebab.parse(), Ok(FailureReason::from_i32(*number)));
         }
-        assert_eq!(NAMES.entries.len(), 30);
+        assert_eq!(NAMES.entries.len(), 31);
     }
 
     #[test]

@@ -94,7 +94,7 @@ impl Step {
 
 /// Whether a row has failed and is not done yet.
 pub fn is_failing(row: &WorkRow) -> bool {
-    row.processed_at.is_none() && (row.status.is_failed() || row.error.is_some())
+    row.processed_at.is_none() && !row.awaits_stream_head() && (row.status.is_failed() || row.error.is_some())
 }
 
 /// The steps of the messages, oldest first. Each service comes with the name of its profile.

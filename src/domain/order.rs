@@ -88,6 +88,31 @@ impl Position for Uuid {
     }
 }
 
+/// The position of a dead letter in a list.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct DeadLetterPosition {
+    /// `None` if the list is sorted by id alone. Versions up to 0.2.0 did that, and a list that one of them began
+    /// continues that way, so that it neither skips nor repeats a row.
+    pub dead_lettered_at: Option<Instant>,
+    pub id: Uuid,
+}
+
+impl Position for DeadLetterPosition {
+    fn parts(&self) -> Vec<String> {
+        match self.dead_lettered_at {
+            Some(time) => (time, self.id).parts(),
+            None => self.id.parts(),
+        }
+    }
+
+    fn from_parts(parts: &[&str]) -> Option<Self> {
+        if let Some((time, id)) = Position::from_parts(parts) {
+            return Some(Self { dead_lettered_at: Some(time), id });
+        }
+        Some(Self { dead_lettered_at: None, id: Uuid::from_parts(parts)? })
+    }
+}
+
 impl Position for (Instant, Uuid) {
     fn parts(&self) -> Vec<String> {
         vec![self.0.to_pg_micros().to_string(), self.1.to_string()]

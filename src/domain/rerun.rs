@@ -45,11 +45,18 @@ pub struct Evidence {
 /// The lifecycle of a stream (facts §1.17).
 #[derive(Clone, Debug, Default)]
 pub struct Stream {
-    pub purged_at: Option<Instant>,
+    pub purge: Option<Purge>,
     pub sealed_at: Option<Instant>,
     /// `None` if the schema or the role's grants don't tell.
     pub archived: Option<bool>,
     pub restore: Option<Restore>,
+}
+
+/// An operator has erased the stream with the library's own tool.
+#[derive(Clone, Copy, Debug)]
+pub struct Purge {
+    pub stream_id: Uuid,
+    pub at: Instant,
 }
 
 /// An unfinished request to restore an archived stream.
@@ -69,8 +76,8 @@ pub struct Successor {
 
 /// The reasons not to run the message, most serious first.
 pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
-    if let Some(at) = evidence.stream.purged_at {
-        return vec![purged(at)];
+    if let Some(purge) = evidence.stream.purge {
+        return vec![purged(purge)];
     }
     // A row that is restored in place doesn't pass through the service's store, and fails no worse than it did before.
     let futile =
@@ -79,11 +86,11 @@ pub fn objections(evidence: &Evidence, route: Route) -> Vec<Objection> {
 }
 
 /// Objects to bringing back anything of a purged stream, even as a dead letter.
-pub fn purged(at: Instant) -> Objection {
+pub fn purged(Purge { stream_id, at }: Purge) -> Objection {
     let message = format!(
         "its stream was purged at {}; run {} to delete the remaining data",
         at.rfc3339(),
-        command!("stream erase --all")
+        command!("stream erase {stream_id}")
     );
     Objection::new("stream-purged", message)
 }
@@ -104,6 +111,13 @@ pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Obj
         }
         LaterRan::Unknown | LaterRan::No | LaterRan::Unordered => None,
     }
+}
+
+/// Objects to requeuing an event whose stream refused it, while the service still keeps its inbox row (facts §4).
+pub fn refused_row_remains() -> Objection {
+    let message = "the event never ran, but the service keeps its refused inbox row until the next maintenance and \
+                   can't requeue it before then; try again in 10 minutes";
+    Objection::new("refused-row-remains", message)
 }
 
 /// Objects if the service would dead-letter the message again, because its stream is sealed or archived.

@@ -49,9 +49,29 @@ pub struct WorkRow {
     pub at_most_once: Option<String>,
     /// Era D: an inbox row whose wh_inbox_state row is missing (facts §1.3).
     pub state_missing: bool,
+    /// A received event that is not in the event store, so that the later events of its stream wait for it (facts §4).
+    /// This is looked up only for rows that are read by id.
+    pub is_unstored: bool,
 }
 
 impl WorkRow {
+    /// Whether later messages may have to wait for this one (facts §4).
+    pub fn can_have_followers(&self) -> bool {
+        self.stream_id.is_some() && (self.table != WorkTable::Inbox || self.is_unstored)
+    }
+
+    /// Whether this is a received event that its stream refused. The row looks processed, but the message never ran.
+    pub fn was_refused(&self) -> bool {
+        self.is_unstored && self.processed_at.is_some()
+    }
+
+    /// Whether this is a received event that an instance holds but can't run until an earlier event is stored.
+    pub fn awaits_stream_head(&self) -> bool {
+        self.is_unstored
+            && self.failure_reason == Some(FailureReason::AWAITING_STREAM_HEAD)
+            && self.instance_id.is_some()
+    }
+
     /// Whether this is a tick of a saga's watchdog that hasn't been tried yet.
     pub fn is_waiting_tick(&self) -> bool {
         self.attempts == 0

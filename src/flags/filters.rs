@@ -133,6 +133,20 @@ impl MessageFlags {
         catch_alls.into_iter().filter_map(|(flag, matches_all)| matches_all.then_some(flag)).collect()
     }
 
+    /// A flag whose text is empty, so that it matches every error.
+    fn empty_flag(&self) -> Option<&'static str> {
+        let flags = [("--error-contains", &self.error_contains), ("--error-matches", &self.error_matches)];
+        let (flag, _) = flags.into_iter().find(|(_, texts)| texts.iter().any(String::is_empty))?;
+        Some(flag)
+    }
+
+    /// Refuses an empty text in the filter of a change. It usually comes from an unset variable in a script.
+    pub fn refuse_empty_text(&self) -> Result<()> {
+        let Some(flag) = self.empty_flag() else { return Ok(()) };
+        Err(Error::usage(format!("`{flag}` is empty, so it would match every error"))
+            .hint("check the variable that supplies the text, or leave out the flag"))
+    }
+
     fn filter(self, settings: &Settings) -> Result<MessageFilter> {
         if self.error_contains.iter().chain(&self.error_matches).any(|text| text.contains('\0')) {
             return Err(Error::usage("the error text can't contain a NUL character"));
@@ -169,7 +183,7 @@ pub struct DeadLetterFlags {
     #[arg(long = "table", value_enum, value_name = "TABLE")]
     pub tables: Vec<SourceTable>,
     #[command(flatten)]
-    messages: MessageFlags,
+    pub messages: MessageFlags,
     /// Status: pending, recovering, held, recovered, given-up, held-by-operator, undecided (open and not held
     /// by an operator) or needs-decision (undecided, and the service won't retry it)
     #[arg(long = "status", value_name = "STATUS", value_parser = NamedValue::<RecoveryStatus>::new(RecoveryStatus::names()), hide_possible_values = true)]
@@ -241,7 +255,7 @@ pub struct WorkFlags {
     #[arg(long = "table", value_enum, value_name = "TABLE")]
     pub tables: Vec<WorkTable>,
     #[command(flatten)]
-    messages: MessageFlags,
+    pub messages: MessageFlags,
     /// Inbox handler name; supports * and ? wildcards
     #[arg(long = "handler", value_name = "GLOB")]
     handlers: Vec<Glob>,

@@ -63,7 +63,14 @@ impl Launch {
             route: Route::Direct,
         };
         let result = runtime.block_on(async {
-            let result = interruptible(Box::pin(work(&mut context)), work_limit, &progress).await;
+            let work = async {
+                match work(&mut context).await {
+                    Err(error) => Err(context.store.blame_invalid_text(error).await),
+                    done => done,
+                }
+            };
+            let result = interruptible(Box::pin(work), work_limit, &progress).await;
+
             let disconnect = async {
                 match &result {
                     Err(Interruption { backends, .. }) if !backends.is_empty() => {

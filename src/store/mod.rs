@@ -33,12 +33,14 @@
 //! | shape | rows |
 //! |---|---|
 //! | `outbox_rows`, `perspective_rows` | those of the table; `tries` is the count that decides a projection item's death |
-//! | `inbox_rows` | messages with their work state, and `state_missing`; `inbox_states` has only the state |
+//! | `inbox_rows` | messages with their work state, and `state_missing`; `inbox_states` has only the state. Both have `is_unstored`. |
 //! | `stateful_inbox`, `stateless_inbox` | the two kinds of `inbox_rows` in a split inbox, where plans need them apart |
 //! | `outbox_part`, `dead_letters_part` | those of the table up to the statement's cut, if it has one (`service/parts.rs`) |
 //! | `recorded_items`, `recorded_operations` | the audit log, or no rows before `migrate run` |
+//! | `dated_operations`, `plan_applications` | operations with when and by whom they ran, and the records that tell this for plans |
 //! | `work` | the state of all three tables |
 //! | `events` | stored events with their bodies; `event_rows` does not look for the bodies |
+//! | `dead_letters_as_sent` | the dead letters, with the `sent_type` and `sent_stream_id` that a broker's import may lack |
 //! | `any_dead_letters` | the dead letters, or no rows if the service keeps none |
 //! | `purge_markers`, `stream_lifecycle` and others | those of a newer table, or none if the schema or the role's grants lack it |
 //!

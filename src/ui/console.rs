@@ -1,6 +1,7 @@
 //! The console, which prints reports on standard output and notes on standard error.
 
 use std::error::Error as _;
+use std::fmt::Display;
 use std::io::{self, Read, Write};
 
 use anstyle::{AnsiColor, Style};
@@ -13,7 +14,7 @@ use super::visible::Visible;
 use crate::domain::printed::command;
 use crate::domain::tools::text::{escape_lines, escape_terminal};
 use crate::error::{Error, ExitStatus, Result};
-use crate::view::{Kind, Layout, Outline, Page, Recorded, Summary, Writer, wrap};
+use crate::view::{Format, Kind, Layout, Outline, Page, Recorded, Summary, Writer, wrap};
 
 pub struct Console {
     stdin: Box<dyn Read>,
@@ -130,9 +131,23 @@ impl Console {
 
     /// Says how to get the next page, if there is one. A recorded page has no cursor until it is merged.
     pub fn offer_next(&mut self, page: &Page) {
-        if let (Some(cursor), None) = (&page.next, &self.transcript) {
+        let (Some(cursor), None) = (&page.next, &self.transcript) else { return };
+
+        // The next command of a pipe can't tell that ids are missing, and scripts often hide notes.
+        if self.layout.format == Format::Ids {
+            self.warn(&format!(
+                "the list of ids is incomplete because --limit is {}; raise it, or continue with --after '{cursor}'",
+                page.limit
+            ));
+        } else {
             self.note(&format!("next page: --after '{cursor}'"));
         }
+    }
+
+    /// Says that `--limit` left out `count` groups of a report that has no pages.
+    pub fn mention_more_groups(&mut self, count: impl Display) {
+        let remark = if self.layout.format == Format::Ids { Remark::Warning } else { Remark::Note };
+        self.remark(remark, &format!("more groups not shown: {count}; raise --limit to see them"));
     }
 
     /// Prints a whole report from memory.

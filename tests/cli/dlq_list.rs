@@ -261,7 +261,8 @@ async fn list_and_show_survive_odd_rows(db: TestDatabase) {
          UPDATE wh_dead_letters SET envelope = jsonb_build_object('event_data', repeat('y', 5000000)) WHERE dead_letter_id = '{huge}'"
     ))
     .await;
-    letters.sort_by(|a, b| b.cmp(a));
+    // The first one has the latest time, and the second the earliest.
+    letters.rotate_right(1);
     assert_eq!(ids(&db, &[]), letters);
     for format in [&["-o", "json"][..], &["-o", "csv"], &["-o", "ndjson"], &[], &["--wide"]] {
         let list = dlq_list(&db, format).expect_status(0);

@@ -91,7 +91,7 @@ async fn a_list_has_one_order_and_one_cursor_also_where_two_rows_share_a_place()
     let id = Uuid::from_u128;
     for (db, ids) in [(&shop.orders, [1, 3, 4]), (&shop.payments, [2, 4, 5])] {
         for number in ids {
-            db.insert(DeadLetter::outbox().id(id(number))).await;
+            db.insert(DeadLetter::outbox().id(id(number)).at(&format!("2026-01-0{number}T00:00:00Z"))).await;
         }
     }
     let expected =

@@ -118,8 +118,8 @@ async fn a_reader_can_see_what_a_filter_would_change(db: TestDatabase) {
     db.insert(DeadLetter::outbox().error("System.TwoException: 2")).await;
     let before = db.checksum_wh_tables().await;
     let looks: [(&[&str], u64); 8] = [
-        (&["replay", "--all"], 4),
-        (&["dlq", "hold", "--table", "outbox", "--all"], 2),
+        (&["replay", "--all", "--override-disposition"], 4),
+        (&["dlq", "hold", "--table", "outbox", "--all"], 1),
         (&["dlq", "hold", "--table", "outbox", "--error-contains", "Two"], 1),
         (&["dlq", "sweep", "--generation", "9"], 1),
         (&["dlq", "purge", "--older-than", "90d"], 3),

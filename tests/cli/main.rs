@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used)]
 
 mod acknowledging;
+mod applied_plans;
 mod approvals;
 mod audit;
 mod bulk;
@@ -21,6 +22,7 @@ mod dlq_export;
 mod dlq_groups;
 mod dlq_import;
 mod dlq_list;
+mod dlq_order;
 mod dlq_show;
 mod doctor;
 mod edit;
@@ -35,6 +37,7 @@ mod grants;
 mod harness;
 mod help;
 mod in_between;
+mod inbox_chain;
 mod inputs;
 mod invariants;
 mod journey;
@@ -50,6 +53,7 @@ mod migrate;
 mod names;
 mod never_ran;
 mod newer_schema;
+mod no_ops;
 mod notes;
 mod notify;
 mod odd_databases;

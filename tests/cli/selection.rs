@@ -286,8 +286,8 @@ async fn every_verb_on_work_rows_takes_a_selection(db: TestDatabase) {
         18
     );
     // What nobody holds is released from nobody.
-    let released = change(&db, &["release", "--all", "--yes"]).run().expect_status(6);
-    assert_eq!((matched(&released), done(&released)), (6, 0));
+    let released = change(&db, &["release", "--all", "--yes"]).run().expect_status(0);
+    assert_eq!(matched(&released), 0);
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
 }
 
@@ -305,8 +305,8 @@ async fn an_id_in_two_tables_is_changed_only_where_the_filter_matches(db: TestDa
     let park = ["park", "--type", "Twin", "--accept-deletion", "--yes", "--chunk", "4"];
     let changed = change(&db, &[&park[..], &["--table", "inbox"]].concat()).run().expect_status(0);
     assert_eq!((done(&changed), parked(&db).await), (6, (0, 6)));
-    let changed = change(&db, &park).run().expect_status(3);
-    assert_eq!((matched(&changed), done(&changed), parked(&db).await), (12, 6, (6, 6)));
+    let changed = change(&db, &park).run().expect_status(0);
+    assert_eq!((matched(&changed), done(&changed), parked(&db).await), (6, 6, (6, 6)));
     let changed = change(&db, &["unpark", "--type", "Twin", "--yes", "--chunk", "4"]).run().expect_status(0);
     assert_eq!((done(&changed), parked(&db).await), (12, (0, 0)));
 }

@@ -86,7 +86,7 @@ fn a_manual_repair_closes_the_findings_of_its_saga() {
 #[test]
 fn the_overview_and_a_preview_fit_a_small_terminal() {
     let demo = started();
-    for (line, most) in [("overview", 23), ("replay --all --dry-run", 15)] {
+    for (line, most) in [("overview", 23), ("replay --all --dry-run", 17)] {
         let command =
             demo.command(&line.split(' ').chain(["--profile", "demo", "--no-color"]).collect::<Vec<_>>());
         let screen = command.spawn_on_terminal_of(24, 80).finish().expect_status(0).stdout;

@@ -7,6 +7,7 @@ use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
 use crate::support::era::Era;
+use crate::support::row::Row;
 
 #[tokio::test]
 async fn a_time_that_a_clock_change_skips_is_refused() {
@@ -63,5 +64,38 @@ async fn a_suggested_command_keeps_awkward_values_when_pasted_into_a_shell() {
         let script = format!("exec \"$0\" dlq list -o ids {flags}");
         let pasted = Whizbang::new(&db).through(["bash", "-c", &script]).run().expect_status(0);
         assert_eq!(pasted.stdout.trim(), id.to_string(), "{flags}");
+    }
+}
+
+#[tokio::test]
+async fn an_empty_error_text_is_refused_beside_another_filter() {
+    let db = TestDatabase::new(Era::C).await;
+    db.insert(DeadLetter::alone()).await;
+    let before = db.checksum_wh_tables().await;
+
+    for command in [&["replay"][..], &["dlq", "give-up"], &["park"]] {
+        for flag in ["--error-contains", "--error-matches"] {
+            let filter = ["--failure-reason", "5", flag, "", "--reason", "cron", "--yes"];
+            Whizbang::new(&db).args(command).args(filter).run().expect_status(2);
+        }
+    }
+    assert_eq!(db.checksum_wh_tables().await, before);
+}
+
+#[tokio::test]
+async fn a_type_pattern_matches_the_last_part_of_a_name() {
+    let db = TestDatabase::new(Era::C).await;
+    for name in ["Shop.Access.AccessGranted, Shop.Contracts", "Shop.Access+RoleGranted, Shop.Contracts"] {
+        db.insert(DeadLetter::outbox().message_type(name)).await;
+        db.insert(Row::outbox().message_type(name).failed("boom").attempts(10)).await;
+    }
+
+    let patterns =
+        [("*Granted", 2), ("Access*", 1), ("R?leGranted", 1), ("Shop.*Granted", 2), ("Contracts*", 0)];
+    for (pattern, count) in patterns {
+        for list in ["dlq", "poison"] {
+            let listed = Whizbang::new(&db).args([list, "list", "--type", pattern, "-o", "ids"]).run();
+            assert_eq!(listed.expect_status(0).stdout.lines().count(), count, "{list} {pattern}");
+        }
     }
 }

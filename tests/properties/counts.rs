@@ -114,8 +114,11 @@ async fn dead_letters_are_counted_alike(db: TestDatabase) {
                 (sum(&report, "count"), report["summary"]["total"].as_u64(), sum(&report, "needs_you"));
             assert_eq!(counted, (all, Some(all), left), "{count:?} {filter:?}");
         }
-        let change = ["dlq", "give-up", "--all", "--dry-run", "--reason", "r"];
-        assert_eq!(run(&db, &change, &filter)["summary"]["matched"], all, "{filter:?}");
+        let change = ["dlq", "give-up", "--all", "--dry-run", "--reason", "r", "--expect", &all.to_string()];
+        let is_given_up =
+            |row: &Value| row["status"] == "given-up" && row["disposition"] == "mark-permanently-failed";
+        let open = listed.iter().filter(|row| row["status"] != "recovered" && !is_given_up(row)).count();
+        assert_eq!(run(&db, &change, &filter)["summary"]["matched"], open, "{filter:?}");
         seen += all;
     }
     assert!(seen > 0);

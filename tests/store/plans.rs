@@ -14,7 +14,7 @@ use crate::support::era::Era;
 on_every_era!(
     replay_and_undo_chunks_scan_no_whole_table,
     the_events_of_projection_items_are_read_only_where_a_filter_asks_for_them,
-    dead_letters_come_by_their_primary_key_either_way,
+    a_page_of_dead_letters_reads_only_its_own_rows_in_full,
 );
 on_every_era!(
     always:
@@ -178,7 +178,7 @@ async fn a_shape_adds_nothing_to_the_plan_of_a_look_up(db: TestDatabase) {
     }
 }
 
-async fn dead_letters_come_by_their_primary_key_either_way(db: TestDatabase) {
+async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase) {
     let home = db.era().dead_letter_schema();
     db.execute(&format!(
         "INSERT INTO {home}.wh_dead_letters (dead_letter_id, source_table, source_id, message_type, envelope,
@@ -187,18 +187,21 @@ async fn dead_letters_come_by_their_primary_key_either_way(db: TestDatabase) {
          ANALYZE {home}.wh_dead_letters"
     ))
     .await;
-    for (newest, scan) in [(true, "Index Scan Backward using"), (false, "Index Scan using")] {
-        for after in [None, Some(Uuid::from_u128(u128::MAX / 2))] {
-            let mut arguments = filter(None, false);
-            arguments.add(after).unwrap();
-            arguments.add(false).unwrap();
-            arguments.add(51_i64).unwrap();
-            arguments.add(4_000).unwrap();
-            arguments.add(newest).unwrap();
-            let plan = plan(&db, query("dead_letters::LIST"), arguments).await;
-            assert!(plan.contains(scan) && !plan.contains("Sort"), "{plan}");
-            assert_eq!(plan.contains("Index Cond"), after.is_some(), "{plan}");
-        }
+
+    for is_newest_first in [true, false] {
+        let mut arguments = filter(None, false);
+        arguments.add(None::<chrono::DateTime<chrono::Utc>>).unwrap();
+        arguments.add(None::<Uuid>).unwrap();
+        arguments.add(false).unwrap();
+        arguments.add(51_i64).unwrap();
+        arguments.add(4_000).unwrap();
+        arguments.add(is_newest_first).unwrap();
+        arguments.add(false).unwrap();
+
+        let plan = plan(&db, query("dead_letters::LIST"), arguments).await;
+
+        assert_eq!(plan.matches("Seq Scan on wh_dead_letters").count(), 1, "{plan}");
+        assert!(plan.contains("Index Scan using wh_dead_letters_pkey"), "{plan}");
     }
 }
 

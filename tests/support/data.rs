@@ -76,14 +76,22 @@ impl Row {
     }
 
     /// A waiting inbox row with its own stream. From era D on, it also has a state row.
+    ///
+    /// It has passed the service's inbox chain, so it blocks nothing. See [`Row::unstored`].
     pub fn inbox() -> Self {
         let columns = json!({
             "handler_name": "PlaceOrderHandler", "message_type": MESSAGE_TYPE, "event_data": body(),
             "metadata": {"hops": 1}, "scope": scope(), "stream_id": Uuid::now_v7(),
             "partition_number": 0, "is_event": true, "status": 1, "attempts": 0, "failure_reason": 99,
             "received_at": time("0s"), "source_service_id": Uuid::from_u128(0x5e71ce), "priority": 150,
+            "chain_emitted_at": time("0s"),
         });
         Self::of(&["wh_inbox", "wh_inbox_state"], "message_id", columns)
+    }
+
+    /// Makes an inbox row an event that no instance has stored yet.
+    pub fn unstored(self) -> Self {
+        self.set("chain_emitted_at", Value::Null)
     }
 
     /// A projection row that waits; its event is not in the event store (see [`Row::stored_event`]).
@@ -103,6 +111,11 @@ impl Row {
             "version": version, "commit_sequence": version,
         });
         Self::of(&["wh_event_store", "wh_event_body"], "event_id", columns)
+    }
+
+    /// An event in another stream, which shows how the service stores events of the default type.
+    pub fn earlier_event_of_the_type() -> Self {
+        Self::stored_event(Uuid::now_v7(), 1)
     }
 
     /// A service instance with a heartbeat of now.

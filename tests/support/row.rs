@@ -29,7 +29,7 @@ impl Row {
         if row.columns.contains_key(key) { row } else { row.set(key, json!(Uuid::now_v7())) }
     }
 
-    fn set(mut self, name: &str, value: Value) -> Self {
+    pub(super) fn set(mut self, name: &str, value: Value) -> Self {
         self.columns.insert(name.to_owned(), value);
         self
     }

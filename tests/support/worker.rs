@@ -10,6 +10,8 @@ use whizbang::testing::worker;
 
 use super::data::{GENERATION, WorkTable};
 use super::database::TestDatabase;
+use super::era::Era;
+use super::inbox_chain::{self, Link};
 use super::row::{Row, time};
 
 /// What becomes of a claimed row.
@@ -63,6 +65,16 @@ impl Worker {
     pub async fn claim(&mut self, table: WorkTable) -> Vec<Uuid> {
         self.beat("0s").await;
         self.0.claim(known(table)).await.unwrap()
+    }
+
+    /// Claims inbox rows and stores the events among them, as the library's claim does.
+    ///
+    /// Returns the rows that may run now, and what became of each event that was not stored before.
+    pub async fn claim_received(&mut self, era: Era) -> (Vec<Uuid>, Vec<(Uuid, Link)>) {
+        let mut claimed = self.claim(WorkTable::Inbox).await;
+        let links = inbox_chain::run(self.connection(), era, &claimed).await;
+        claimed.retain(|id| links.iter().all(|(event, link)| event != id || *link == Link::Stored));
+        (claimed, links)
     }
 
     /// Reports a failure, which sets the Failed bit, stores the error and schedules a retry.

@@ -16,6 +16,7 @@ use super::trial::Trial;
 use super::warnings::Warnings;
 use crate::changes::any_verb::{AnyVerb, Forecast, Terms};
 use crate::domain::change::{Action, ItemResult, Outcome, Planned};
+use crate::domain::example::Example;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::signature::ErrorGroupKey;
 use crate::domain::tables::table_name;
@@ -38,6 +39,8 @@ pub(super) struct Assessment {
     pub items: Vec<Outcome>,
     /// All judged items that would not be changed.
     pub refused: Vec<Uuid>,
+    /// The dead letters of the judged items that would be changed.
+    ready_letters: BTreeSet<Uuid>,
     /// Descriptions by id, if the items are few or were named.
     subjects: BTreeMap<String, Subject>,
     /// The members grouped by table, reason, type and error, with the numbers of streams and canary messages.
@@ -45,8 +48,8 @@ pub(super) struct Assessment {
     /// The error text of each signature in `common`.
     errors: BTreeMap<String, String>,
     requirements: Requirements,
-    /// The count and first message for each objection code and override hint.
-    objections: BTreeMap<(&'static str, String), (u64, String)>,
+    /// The count and an example for each objection code and override hint.
+    objections: BTreeMap<(&'static str, String), (u64, Example)>,
     /// Items that had no objection but did not succeed in the trial, counted by reason.
     tried: BTreeMap<String, u64>,
     /// Overridden objections, counted by code and flag.
@@ -91,7 +94,7 @@ pub(super) struct JudgeOptions<'a> {
 pub(super) async fn resolve(tx: &mut AuditedTx<'_>, verb: &dyn AnyVerb) -> Result<()> {
     let (claim, _) = bulk::page(tx, i32::MIN, 1).await?;
     verb.begin(claim.table);
-    verb.forecast(tx, &claim.ids, Terms::default(), false).await.map(drop)
+    verb.forecast(tx, &claim.ids, Terms::default(), &BTreeSet::new(), false).await.map(drop)
 }
 
 impl Assessment {
@@ -106,7 +109,13 @@ impl Assessment {
     ) -> Result<Self> {
         let mut assessment = Self { members: (ids.len() + not_ids.len()) as u64, ..Self::default() };
         let forecast = verb
-            .forecast(tx, ids, Terms { overrides: options.overrides, expected, left_out: &[] }, true)
+            .forecast(
+                tx,
+                ids,
+                Terms { overrides: options.overrides, expected, left_out: &[] },
+                &BTreeSet::new(),
+                true,
+            )
             .await?;
         assessment.judge(forecast, options, usize::MAX);
         assessment.count_subjects();
@@ -155,7 +164,8 @@ impl Assessment {
             from = next;
             verb.begin(claim.table);
             let terms = Terms { overrides: options.overrides, ..Terms::default() };
-            let forecast = verb.forecast(tx, &claim.ids, terms, count <= FEW as u64).await?;
+            let forecast =
+                verb.forecast(tx, &claim.ids, terms, &assessment.ready_letters, count <= FEW as u64).await?;
             assessment.judge(forecast, options, PORTION as usize);
             progress.set(assessment.judged);
         }
@@ -186,7 +196,8 @@ impl Assessment {
         for (table, ids) in portions.take_while(|_| begun.elapsed() <= TIME_LIMIT) {
             verb.begin(table);
             let terms = Terms { overrides: options.overrides, ..Terms::default() };
-            assessment.judge(verb.forecast(tx, ids, terms, true).await?, options, PORTION as usize);
+            let forecast = verb.forecast(tx, ids, terms, &assessment.ready_letters, true).await?;
+            assessment.judge(forecast, options, PORTION as usize);
             progress.set(assessment.judged);
         }
         if assessment.judged == count {
@@ -252,6 +263,7 @@ impl Assessment {
                 outcome.warnings.extend(against);
             }
             if outcome.result == ItemResult::Done {
+                self.ready_letters.extend(item.dead_letter_id());
                 // An operator who overrides with a flag gets the same explanation as one who is prompted.
                 let allowed: Vec<String> =
                     item.overridden(overrides).map(|found| found.message.clone()).collect();
@@ -284,8 +296,10 @@ impl Assessment {
                 Some(flag) => format!(" ({flag} overrides)"),
                 None => String::new(),
             };
-            let first = || (0, objection.message.clone());
-            self.objections.entry((objection.code, flag)).or_insert_with(first).0 += 1;
+            let first = || (0, Example::new(&objection.message));
+            let (count, example) = self.objections.entry((objection.code, flag)).or_insert_with(first);
+            *count += 1;
+            example.add(&objection.message);
         }
     }
 
@@ -357,7 +371,7 @@ impl Assessment {
         let overridden = self.overridden.iter();
         let overridden =
             overridden.map(|((code, flag), count)| warning(format!("{code}, overridden by {flag}"), *count));
-        let warnings = self.warnings.counted().map(|(count, what)| warning(what.to_owned(), count));
+        let warnings = self.warnings.counted().map(|(count, what)| warning(what, count));
         let exact = self.common_warnings.iter().map(|(what, count)| warning(what.clone(), *count));
         let judged: Vec<Group> = warnings.map(|line| Group { at_least, ..line }).collect();
         let statuses = self.statuses.iter().map(|(what, count)| warning(what.clone(), count.unsigned_abs()));

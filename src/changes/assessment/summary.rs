@@ -4,7 +4,6 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use super::Assessment;
-use crate::domain::signature::masked;
 use crate::domain::tools::text::{counted, truncate_width};
 use crate::view::{short_error, short_type};
 
@@ -37,11 +36,8 @@ impl Assessment {
 
     /// Says why items would be skipped, the most frequent reason first. An item can have several reasons.
     pub fn skip_reasons(&self, all: bool) -> Vec<String> {
-        let objections = self.objections.iter().map(|((_, flag), (count, message))| {
-            // The details after the colon are about one item.
-            let reason =
-                message.split(": ").next().filter(|_| *count > 1).map_or_else(|| message.clone(), masked);
-            (*count, format!("{reason}{}", flag.replace(" overrides", "")))
+        let objections = self.objections.iter().map(|((_, flag), (count, example))| {
+            (*count, format!("{example}{}", flag.replace(" overrides", "")))
         });
         let tried = self.tried.iter().map(|(what, count)| (*count, what.clone()));
         let mut reasons: Vec<(u64, String)> = objections.chain(tried).collect();
@@ -56,7 +52,7 @@ impl Assessment {
     /// The warnings with their numbers of items, the most frequent first.
     pub fn warning_lines(&self, all: bool) -> Vec<String> {
         let at_least = if self.judged < self.members { "at least " } else { "" };
-        let exact = self.common_warnings.iter().map(|(what, count)| (what.as_str(), ("", *count)));
+        let exact = self.common_warnings.iter().map(|(what, count)| (what.clone(), ("", *count)));
         let judged = self.warnings.counted().map(|(count, what)| (what, (at_least, count)));
         let mut warnings: Vec<_> = judged.chain(exact).collect::<BTreeMap<_, _>>().into_iter().collect();
         warnings.sort_by_key(|(_, (_, count))| Reverse(*count));

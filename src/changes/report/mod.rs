@@ -18,6 +18,7 @@ use super::warnings::Warnings;
 use crate::context::Context;
 use crate::domain::change::{Action, ItemResult, NOT_FOUND, Outcome, Tally};
 use crate::domain::conclusion::{Conclusion, Previewed};
+use crate::domain::example::Example;
 use crate::domain::printed::command;
 use crate::domain::signature::masked;
 use crate::error::{Error, ExitStatus, Result};
@@ -59,9 +60,12 @@ pub(super) fn check(layout: &Layout, named: bool, preview: bool) -> Result<()> {
     shown.map(drop)
 }
 
-fn reason(ResultGroup { result, count, message, .. }: &ResultGroup) -> String {
-    let message = message.as_ref().map(|message| format!(": {message}")).unwrap_or_default();
-    format!("{count} {result}{message}")
+fn reason(group: &ResultGroup) -> String {
+    let ResultGroup { result, count, .. } = group;
+    match group.example() {
+        Some(example) => format!("{count} {result}: {example}"),
+        None => format!("{count} {result}"),
+    }
 }
 
 /// Prints the warnings of the items that are, or would be, changed.
@@ -271,19 +275,22 @@ fn subtotals(ended: &[ResultGroup]) -> Subtotals {
 
 /// Groups outcomes by result and code, in the same order as the record. `by_reason` also groups by message.
 fn group_outcomes(outcomes: &[Outcome], by_reason: bool) -> Vec<ResultGroup> {
-    let mut alike: BTreeMap<(&str, Option<&String>, String), (i64, &str)> = BTreeMap::new();
+    let mut alike: BTreeMap<(&str, Option<&String>, String), (i64, Example)> = BTreeMap::new();
     for outcome in outcomes {
         let reason = if by_reason { masked(&outcome.message) } else { String::new() };
         let key = (outcome.result.name(), outcome.code.as_ref(), reason);
-        alike.entry(key).or_insert((0, &outcome.message)).0 += 1;
+        let (count, example) = alike.entry(key).or_insert_with(|| (0, Example::new(&outcome.message)));
+        *count += 1;
+        example.add(&outcome.message);
     }
     let mut ended: Vec<ResultGroup> = alike
         .into_iter()
-        .map(|((result, code, _), (count, message))| ResultGroup {
+        .map(|((result, code, _), (count, example))| ResultGroup {
             result: result.to_owned(),
             code: code.cloned(),
             count,
-            message: Some(message.to_owned()),
+            message: Some(example.text),
+            is_shared: example.is_shared,
         })
         .collect();
     ended.sort_by(|one, other| (&one.result, other.count).cmp(&(&other.result, one.count)));
@@ -304,9 +311,8 @@ fn emit_ended(
     }
     let for_people = context.console.layout().is_for_people();
     let rows = ended.into_iter().map(|ended| {
-        let one_of_many = for_people && ended.count > 1;
         let message =
-            ended.message.map(|text| if one_of_many { format!("for example: {text}") } else { text });
+            ended.example().map(|example| if for_people { example.to_string() } else { example.text });
         ResultRow { operation, ended: ResultGroup { message, ..ended } }
     });
     let rows: Vec<_> = rows.collect();

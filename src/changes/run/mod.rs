@@ -38,7 +38,7 @@ use crate::domain::conclusion::Conclusion;
 use crate::domain::request::Confirmed;
 use crate::error::{Error, Result};
 use crate::flags::reason::ChangeFlags;
-use crate::store::record::bulk::{Members, choose, keep_members};
+use crate::store::record::bulk::{Members, choose, count_no_ops, keep_members};
 use crate::store::{AuditedTx, Request, Settled};
 use crate::ui::Progress;
 
@@ -60,6 +60,8 @@ struct Change<'a> {
     confirmed: Option<Confirmed>,
     /// How many items were left out of the plan because the requester saw them refused.
     left_out: Cell<u64>,
+    /// How many matches of the filter are not selected, because they need no change.
+    no_ops: u64,
 }
 
 /// Runs a change from selection to exit code.
@@ -73,11 +75,19 @@ pub async fn run(
     flags: &ChangeFlags,
     bulk: &BulkFlags,
 ) -> Result<Conclusion> {
-    let change = Change::new(context, verb, chosen, flags, bulk)?;
+    let mut change = Change::new(context, verb, chosen, flags, bulk)?;
     change.check_flags(context)?;
     if change.named.is_some_and(<[Uuid]>::is_empty) && chosen.malformed.is_empty() {
         return change.report_no_ids(context);
     }
+
+    // Usage errors are normally reported before a missing approval. But counting and assessing the matches of a filter
+    // is slow, so a run that cannot be approved fails first.
+    if change.applies_now && !flags.yes && change.named.is_none() && !context.console.interactive() {
+        return Err(agree::missing(change.action()));
+    }
+    change.count_no_ops(context).await?;
+
     requests::engine(context, async |context| match (context.is_requester(), change.applies_now) {
         (true, _) if !flags.dry_run => change.request(context).await,
         (_, true) => change.apply(context).await.map(|conclusion| change.count_left_out(context, conclusion)),
@@ -124,6 +134,7 @@ impl<'a> Change<'a> {
             applies_now,
             confirmed,
             left_out: Cell::default(),
+            no_ops: 0,
         })
     }
 
@@ -143,13 +154,34 @@ impl<'a> Change<'a> {
         self.require_canary_choice(count)
     }
 
+    /// Counts the matches that need no change, and says that they are ignored.
+    async fn count_no_ops(&mut self, context: &mut Context<'_>) -> Result<()> {
+        let members = &self.chosen.members;
+        if members.no_ops().is_empty() {
+            return Ok(());
+        }
+
+        let counts = context.store.read(async |tx| count_no_ops(tx, members).await).await?;
+        for sentence in counts.sentences() {
+            context.console.note(&sentence);
+        }
+        self.no_ops = counts.total();
+        Ok(())
+    }
+
+    /// Refuses a number of selected matches that the operator does not expect.
+    ///
+    /// `--expect` may include the matches that need no change, as a list with the same filter does.
+    fn check_matches(&self, count: u64, count_is_optional: bool) -> Result<()> {
+        let expected = match self.flags.expect {
+            Some(expected) if expected == count + self.no_ops => Some(count),
+            expected => expected,
+        };
+        check_count(count, expected, self.bulk.max_items, count_is_optional)
+    }
+
     /// Applies the change in one transaction if possible, and otherwise as a stored plan.
     async fn apply(&self, context: &mut Context<'_>) -> Result<Conclusion> {
-        // Usage errors are normally reported before a missing approval. But assessing the matches of a filter is slow,
-        // so a run that cannot be approved fails first.
-        if !self.flags.yes && self.named.is_none() && !context.console.interactive() {
-            return Err(agree::missing(self.action()));
-        }
         if self.needs_plan() {
             return self.apply_as_plan(context, None).await;
         }
@@ -212,7 +244,7 @@ impl<'a> Change<'a> {
         let count = self.select(tx).await?;
         // A requester who saw the matches has already checked their number.
         if self.named.is_none() && self.confirmed.is_none() {
-            check_count(count, self.flags.expect, self.bulk.max_items, self.count_is_optional)?;
+            self.check_matches(count, self.count_is_optional)?;
         }
         if count == 0 && matches!(self.chosen.members, Members::Tails(..)) {
             return Err(Error::conflict("no waiting rows match these ids"));

@@ -7,7 +7,7 @@ use super::plan::{RESERVED_LATER, StoredPlan};
 use crate::changes::assessment::Assessment;
 use crate::changes::locked::OnLocked;
 use crate::changes::report::Preview;
-use crate::changes::requirements::{DRY, approval, check_count, has_implied_count};
+use crate::changes::requirements::{DRY, approval, has_implied_count};
 use crate::changes::trial::{self, Trial};
 use crate::changes::{approver, bulk};
 use crate::context::Context;
@@ -138,7 +138,7 @@ impl Change<'_> {
             context.store.read(async |tx| Assessment::counted(tx, &self.chosen.members).await).await?;
         let Some(assessment) = counted else { return Err(refusal) };
         context.adopt_server_clock();
-        check_count(assessment.members, self.flags.expect, self.bulk.max_items, true)?;
+        self.check_matches(assessment.members, true)?;
         let cause = refusal.with_causes();
         context.console.note(&format!(
             "this dry run shows only read-only counts, because creating the plan failed: {cause}"

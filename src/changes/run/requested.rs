@@ -7,7 +7,6 @@ use super::consent::Member;
 use super::plan::Proposal;
 use crate::changes::assessment::{Assessment, JudgeOptions};
 use crate::changes::requests::{self, Additions};
-use crate::changes::requirements::check_count;
 use crate::changes::trial::Trial;
 use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
@@ -74,7 +73,7 @@ impl Change<'_> {
             let claims = matches(tx, members, self.action()).await?;
             let ids: Vec<Member> =
                 claims.iter().flat_map(|claim| claim.ids.iter().map(|id| (claim.table, *id))).collect();
-            check_count(ids.len() as u64, self.flags.expect, self.bulk.max_items, self.count_is_optional)?;
+            self.check_matches(ids.len() as u64, self.count_is_optional)?;
             self.require_canary_choice(ids.len() as u64)?;
             let options = JudgeOptions {
                 overrides: &overrides,

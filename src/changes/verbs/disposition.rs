@@ -21,7 +21,6 @@ use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::flags::reason::ChangeFlags;
 use crate::flags::recorded::overrides;
-use crate::store::record::bulk::Members;
 use crate::store::record::images;
 use crate::store::service::dead_letters::{self, LetterMatches, ResolvedLetter, UnreadableLetter};
 use crate::store::service::other_ids;
@@ -129,19 +128,6 @@ fn not_found(id: Uuid, other: Option<&OtherId>) -> String {
 
 fn is_recovered(letter: &DeadLetter) -> bool {
     letter.recovered_at.is_some() || letter.recovery_status == RecoveryStatus::RECOVERED
-}
-
-/// Turns a filter on dead letters into a selection of messages to run again, with one dead letter for each.
-///
-/// Messages that already came back are left out, unless `again` is set or the filter has `--status`.
-pub fn messages(selected: Members, again: bool) -> Members {
-    match selected {
-        Members::DeadLetters(filter) => {
-            let came_back = again || !filter.statuses.is_empty();
-            Members::Messages(filter, came_back)
-        }
-        selected => selected,
-    }
 }
 
 /// Drops dead letters that the service holds only because a newer one arrived (facts §6.32).

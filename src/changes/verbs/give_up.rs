@@ -7,8 +7,10 @@ use super::handover;
 use super::others;
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::no_op::NoOp;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
+use crate::store::record::bulk::Members;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::Decision;
 use crate::store::{AuditedTx, ReadTx};
@@ -30,6 +32,10 @@ impl Verb for GivingUp {
 
     fn overrides(&self) -> Vec<&'static str> {
         Vec::new()
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        selected.without([NoOp::Recovered, NoOp::GivenUpByOperator])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {

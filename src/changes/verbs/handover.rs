@@ -9,7 +9,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::closed_sagas::ClosedSagas;
-use super::rerun;
+use super::rerun::{self, Earlier};
 use crate::changes::work::BREAK_AT_MOST_ONCE;
 use crate::domain::change::{Objection, Planned};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -20,13 +20,13 @@ use crate::domain::replay::choice::{
 };
 use crate::domain::replay::objections::{has_run, not_ours};
 use crate::domain::replay::ownership::Owner;
-use crate::domain::rerun::Route;
+use crate::domain::rerun::{Route, refused_row_remains};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::error::Result;
 use crate::flags::recorded::overrides;
 use crate::settings::Settings;
 use crate::store::ReadTx;
-use crate::store::service::dead_letters::{self, ResolvedLetter, UnreadableLetter};
+use crate::store::service::dead_letters::{self, ResolvedLetter, RowInWork, UnreadableLetter};
 use crate::store::service::replay_owners;
 use crate::store::service::rerun::EvidenceById;
 
@@ -73,7 +73,8 @@ impl Handover {
         tx: &mut ReadTx<'_>,
         planned: &mut [Planned<F>],
     ) -> Result<()> {
-        let evidence = rerun::check_dead_letters(tx, planned, Route::Recovery, open_letter).await?;
+        let evidence =
+            rerun::check_dead_letters(tx, planned, Route::Recovery, Earlier::Check, open_letter).await?;
         object(tx, planned, &evidence).await?;
         self.sagas.check(tx, planned).await
     }
@@ -95,8 +96,10 @@ pub async fn object<F: AsRef<ResolvedLetter>>(
         let letter = &found.letter;
         let owner = owners.get(&letter.dead_letter_id);
         item.objections.extend(owner.and_then(|candidate| not_ours(candidate, several)));
-        if back.contains(&letter.dead_letter_id) {
-            item.objections.push(already_back(letter));
+        match back.get(&letter.dead_letter_id) {
+            Some(RowInWork::Live) => item.objections.push(already_back(letter)),
+            Some(RowInWork::Refused) => item.objections.push(refused_row_remains()),
+            None => {}
         }
         let never_ran =
             evidence.get(&letter.dead_letter_id).is_some_and(|known| known.completed == Some(false));
@@ -149,10 +152,10 @@ fn newer_in_batch(
     batch: &[Uuid],
     owners: &BTreeMap<Uuid, Candidate>,
 ) -> Option<Objection> {
-    let died = |letter: &DeadLetter| (letter.dead_lettered_at, letter.dead_letter_id);
     let is_newer = |other: &&DeadLetter| {
         let same_work = other.source_id == letter.source_id && replay_table(other) == replay_table(letter);
-        same_work && unrecovered(other) && died(other) > died(letter) && batch.contains(&other.dead_letter_id)
+        let died_later = other.chronological_key() > letter.chronological_key();
+        same_work && unrecovered(other) && died_later && batch.contains(&other.dead_letter_id)
     };
     let ours = owners.values().filter(|other| other.owner != Owner::Foreign);
     let newer = ours.map(|other| &*other.letter).find(is_newer)?.dead_letter_id;
@@ -168,20 +171,26 @@ pub fn unknown_rival(odd: &UnreadableLetter) -> Objection {
     Objection::new("unreadable", message)
 }
 
+/// What a handover does to the count of the service's recovery attempts.
+#[derive(Clone, Copy, Debug)]
+pub enum RecoveryAttempts {
+    Kept,
+    /// They start again at zero if only the service can requeue the message.
+    ResetForInbox,
+    Reset,
+}
+
 /// Warns about what the service's recovery will do and what it loses.
-///
-/// `asked` means that a person requested the recovery. If only the service can put the message back, its recovery
-/// attempts are then counted from zero.
 pub fn warn_of_consequences<F: AsRef<ResolvedLetter>>(
     rules: RecoveryRules,
     planned: &mut [Planned<F>],
-    asked: bool,
+    attempts: RecoveryAttempts,
 ) {
     for item in planned {
         let Some(found) = item.facts.as_ref().map(AsRef::as_ref) else { continue };
         // The warnings suggest a replay, which is no help if an objection cannot be overridden.
         if item.objections.iter().all(|objection| objection.flag.is_some()) {
-            item.warnings.extend(consequences(rules, found, asked));
+            item.warnings.extend(consequences(rules, found, attempts));
         }
     }
 }
@@ -250,11 +259,17 @@ fn at_most_once(found: &ResolvedLetter) -> Option<Objection> {
 }
 
 /// What the service will do with a dead letter that is due, and what that loses, as sentences.
-fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Vec<String> {
+fn consequences(rules: RecoveryRules, found: &ResolvedLetter, attempts: RecoveryAttempts) -> Vec<String> {
     let letter = &found.letter;
     let (id, reason) = (letter.dead_letter_id, letter.failure_reason);
     let by_service = only_by_service(rules, letter);
-    let step = next_step(reason, if by_service && asked { 0 } else { letter.recovery_attempts });
+    let attempts = match attempts {
+        RecoveryAttempts::Reset => 0,
+        RecoveryAttempts::ResetForInbox if by_service => 0,
+        RecoveryAttempts::ResetForInbox | RecoveryAttempts::Kept => letter.recovery_attempts,
+    };
+    let step = next_step(reason, attempts);
+
     let mut sentences = vec![step.sentence(reason)];
     match step {
         PolicyStep::End { policy } if by_service && policy.max_attempts == 0 => {}
@@ -263,22 +278,8 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Ve
             sentences.push(format!("{retry} resets its retry count if its error is retryable"));
         }
         PolicyStep::End { .. } => sentences.push(format!("{} replays it anyway", command!("replay {id}"))),
-        PolicyStep::Recover { .. } => {
-            let lost = match SourceTable::from_wh_name(&letter.source_table) {
-                Some(_) if rules.follows_message => "its position in the stream",
-                Some(SourceTable::Outbox) => "its tenant scope, its position in the stream and other columns",
-                Some(SourceTable::Inbox | SourceTable::Broker) => {
-                    "its tenant scope, its handler, its position in the stream and other columns"
-                }
-                Some(SourceTable::Perspective) => "partition and priority",
-                None => "an unknown part of the message",
-            };
-            let keeps = match by_service {
-                true => String::new(),
-                false => format!("; {} preserves more", command!("replay {id}")),
-            };
-            sentences.push(format!("recovery by the service loses {lost}{keeps}"));
-        }
+        // The risk comes first, because a summary shows only a few warnings.
+        PolicyStep::Recover { .. } => sentences.insert(0, recovery_risk(rules, letter)),
     }
     if rules.follows_message && found.parked {
         sentences.push(format!(
@@ -288,6 +289,31 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, asked: bool) -> Ve
         ));
     }
     sentences
+}
+
+/// What the service's recovery loses (facts §3.1, §3.6), and what to do instead.
+fn recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
+    let risk = match SourceTable::from_wh_name(&letter.source_table) {
+        Some(_) if rules.follows_message => "loses its position in the stream",
+        Some(SourceTable::Outbox) => {
+            "can lose the message, because it sends it without its tenant and with an envelope type that receivers can't read"
+        }
+        Some(SourceTable::Inbox) => "runs it as a command, without its tenant and its position in the stream",
+        Some(SourceTable::Broker) => {
+            "runs it as a command without its tenant, and can lose the message if it was imported with its envelope's type"
+        }
+        Some(SourceTable::Perspective) => "loses its partition and priority",
+        None => "loses an unknown part of the message",
+    };
+
+    if only_by_service(rules, letter) {
+        format!("recovery by the service {risk}")
+    } else {
+        format!(
+            "recovery by the service {risk}; {} avoids that",
+            command!("replay {}", letter.dead_letter_id)
+        )
+    }
 }
 
 /// Objects if only the service can put the message back, and its policy never does.

@@ -5,14 +5,15 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::disposition::{self, Author, DispositionGuard};
-use super::handover::{self, Handover};
+use super::handover::{self, Handover, RecoveryAttempts};
 use super::others;
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::no_op::NoOp;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
-use crate::store::record::bulk::reserved;
+use crate::store::record::bulk::{Members, reserved};
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::Decision;
 use crate::store::{AuditedTx, ReadTx};
@@ -51,6 +52,11 @@ impl Verb for Holding {
         json!(self.options)
     }
 
+    fn members(&self, selected: Members) -> Members {
+        let held = if self.options.until_deploy { NoOp::HeldByService } else { NoOp::HeldByOperator };
+        selected.without(NoOp::closed(self.guard.override_disposition)).without([held])
+    }
+
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
         let stays_held = tx.capabilities().recovery().sweep_keeps_held;
         let mut planned = disposition::find(tx, ids, false).await?;
@@ -87,7 +93,11 @@ impl Verb for Holding {
         if self.options.until_deploy {
             self.handover.check(tx, &mut planned).await?;
             if !stays_held {
-                handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);
+                handover::warn_of_consequences(
+                    tx.capabilities().recovery(),
+                    &mut planned,
+                    RecoveryAttempts::Kept,
+                );
             }
         } else {
             handover::warn(tx, &mut planned).await?;

@@ -12,12 +12,14 @@ use crate::changes::work::{self, cap};
 use crate::changes::{Locks, OnLocked, Subject, Verb};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::no_op::NoOp;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::moment::Moment;
 use crate::flags::recorded::{self, overrides};
+use crate::store::record::bulk::Members;
 use crate::store::{AuditedTx, ReadTx};
 
 /// The recorded end of a park without `--until`.
@@ -82,6 +84,11 @@ impl Verb for Parking {
     fn parameters(&self) -> Value {
         let until = self.until.recorded().unwrap_or_else(|| FOR_EVER.to_owned());
         recorded::merge([json!(ParkOptions { until: Some(until) }), self.guards.parameters()])
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        // Parking until a time changes the schedule of a parked row too.
+        if self.until.recorded().is_some() { selected } else { selected.without([NoOp::Parked]) }
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {

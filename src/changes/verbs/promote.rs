@@ -136,9 +136,9 @@ impl Promoting {
         let letters: BTreeMap<Uuid, Uuid> = change.ids.into_iter().zip(change.dead_letter_ids).collect();
         moved.letters.extend(done.iter().filter_map(|row| letters.get_key_value(&row.message_id)));
         moved.refused.extend(refused);
-        // Nothing ever waits for an inbox row, nor for one without a stream.
-        let freed: Vec<Option<Uuid>> = done.iter().map(|row| row.stream_id).filter(Option::is_some).collect();
-        if table != WorkTable::Inbox && !freed.is_empty() {
+        let freed: Vec<Option<Uuid>> =
+            done.iter().filter(|row| row.can_have_followers()).map(|row| row.stream_id).collect();
+        if !freed.is_empty() {
             moved.notified.insert(table, notify::work(tx, table, &freed).await?);
         }
         Ok(())

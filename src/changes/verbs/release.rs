@@ -11,10 +11,12 @@ use crate::changes::work::{self, cap};
 use crate::changes::{Locks, OnLocked, Subject, Verb, done, moved};
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::no_op::NoOp;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
+use crate::store::record::bulk::Members;
 use crate::store::record::images;
 use crate::store::service::notify;
 use crate::store::service::writes::compared::{self, AssignedValues};
@@ -52,6 +54,10 @@ impl Verb for Releasing {
 
     fn parameters(&self) -> Value {
         self.guards.parameters()
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        selected.without([NoOp::NotLeased])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {

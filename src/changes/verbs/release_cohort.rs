@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::disposition::{self, Author};
-use super::handover::{self, Handover};
+use super::handover::{self, Handover, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::status::RecoveryStatus;
@@ -67,7 +67,7 @@ impl Verb for Releasing {
                 format!("released; the service will requeue it within {over} and reset its retry count");
         }
         self.handover.check(tx, &mut planned).await?;
-        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, true);
+        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Reset);
         Ok(planned)
     }
 

@@ -2,10 +2,11 @@
 
 use uuid::Uuid;
 
-use super::replay::later_ran;
+use super::replay::StreamOrder;
 use crate::domain::change::Planned;
+use crate::domain::replay::earlier::Routes;
 use crate::domain::replay::order::LaterRan;
-use crate::domain::rerun::{Route, objections, out_of_order, purged};
+use crate::domain::rerun::{Purge, Route, objections, out_of_order, purged};
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::flags::recorded::overrides;
@@ -23,25 +24,38 @@ overrides! {
     }
 }
 
+/// Whether to object if an earlier message of the stream is still a dead letter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Earlier {
+    Check,
+    Ignore,
+}
+
 /// Checks the items for which `letter` names a dead letter. Returns the evidence.
 pub async fn check_dead_letters<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<F>],
     route: Route,
+    earlier: Earlier,
     letter: impl Fn(&Planned<F>) -> Option<Uuid>,
 ) -> Result<EvidenceById> {
     let letters: Vec<Uuid> = planned.iter().filter_map(&letter).collect();
     if letters.is_empty() {
         return Ok(EvidenceById::new());
     }
-    let order = later_ran(tx, &letters).await?;
+    let order = StreamOrder::read(tx, &letters).await?;
+    let routes: Routes = letters.iter().map(|&letter| (letter, route)).collect();
     let evidence = rerun::of_dead_letters(tx, letters).await?;
+
     for item in planned {
         let Some(letter) = letter(item) else { continue };
         item.objections.extend(evidence.get(&letter).into_iter().flat_map(|known| objections(known, route)));
-        let Some((later, why)) = order.get(&letter) else { continue };
-        item.objections.extend(out_of_order(*later, why, route));
-        if *later == LaterRan::Unknown && route == Route::InPlace {
+        let Some((later, why)) = order.later_ran(letter) else { continue };
+        item.objections.extend(out_of_order(later, &why, route));
+        if earlier == Earlier::Check {
+            item.objections.extend(order.earlier_letters(letter, &routes));
+        }
+        if later == LaterRan::Unknown && route == Route::InPlace {
             item.warnings
                 .push(format!("can't tell whether newer messages in its stream have already run: {why}"));
         }
@@ -72,8 +86,10 @@ pub async fn refuse_purged<F>(tx: &mut ReadTx<'_>, planned: &mut [Planned<F>]) -
     let stream = |item: &Planned<F>| item.target.as_ref()?.stream_id;
     let purged_at = rerun::purged(tx, planned.iter().filter_map(stream).collect()).await?;
     for item in planned {
-        if let Some(at) = stream(item).and_then(|stream| purged_at.get(&stream)) {
-            item.objections.insert(0, purged(*at));
+        if let Some(stream_id) = stream(item)
+            && let Some(&at) = purged_at.get(&stream_id)
+        {
+            item.objections.insert(0, purged(Purge { stream_id, at }));
         }
     }
     Ok(())

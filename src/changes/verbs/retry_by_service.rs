@@ -4,10 +4,11 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::disposition::{self, Author, DispositionGuard};
-use super::handover::{self, Handover};
+use super::handover::{self, Handover, RecoveryAttempts};
 use super::retry::RetryOptions;
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::policy;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
@@ -42,7 +43,10 @@ impl Verb for Retrying {
     }
 
     fn members(&self, selected: Members) -> Members {
-        disposition::messages(selected, false)
+        selected
+            .one_per_message(false)
+            .without(NoOp::closed(self.guard.override_disposition))
+            .without([NoOp::Requeued])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<ResolvedLetter>>> {
@@ -73,7 +77,11 @@ impl Verb for Retrying {
             }
         }
         self.handover.check(tx, &mut planned).await?;
-        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, true);
+        handover::warn_of_consequences(
+            tx.capabilities().recovery(),
+            &mut planned,
+            RecoveryAttempts::ResetForInbox,
+        );
         Ok(planned)
     }
 

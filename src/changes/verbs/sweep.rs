@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::disposition::{self, Author, dead_letter_id};
-use super::handover::{self, Handover};
+use super::handover::{self, Handover, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::DeadLetter;
@@ -58,7 +58,7 @@ impl Verb for Sweeping {
             item.effect = "due now; the service will recover it automatically".to_owned();
         }
         self.handover.check(tx, &mut planned).await?;
-        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);
+        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Kept);
         Ok(planned)
     }
 

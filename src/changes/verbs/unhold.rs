@@ -3,14 +3,16 @@
 use uuid::Uuid;
 
 use super::disposition::{self, Author, DispositionGuard};
-use super::handover::{self, Handover};
+use super::handover::{self, Handover, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::{DeadLetter, Next};
+use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
 use crate::domain::status::Disposition;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
+use crate::store::record::bulk::Members;
 use crate::store::service::dead_letters::ResolvedLetter;
 use crate::store::service::writes::dispositions::{self, Decision};
 use crate::store::{AuditedTx, ReadTx};
@@ -36,6 +38,12 @@ impl Verb for Unholding {
 
     fn overrides(&self) -> Vec<&'static str> {
         [self.guard.given(), self.handover.given()].concat()
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        selected
+            .without(NoOp::closed(self.guard.override_disposition))
+            .without([NoOp::Requeued, NoOp::NotHeld])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<HeldLetter>>> {
@@ -80,7 +88,7 @@ impl Verb for Unholding {
         };
         let mut planned: Vec<_> = planned.into_iter().map(plan).collect();
         self.handover.check(tx, &mut planned).await?;
-        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, false);
+        handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Kept);
         Ok(planned)
     }
 

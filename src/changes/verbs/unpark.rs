@@ -12,11 +12,13 @@ use crate::changes::work::line::Lines;
 use crate::changes::work::retention::{self, Renewals, RetentionFlag};
 use crate::changes::{Locks, OnLocked, Subject, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::no_op::NoOp;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
 use crate::error::Result;
 use crate::flags::recorded;
+use crate::store::record::bulk::Members;
 use crate::store::service::parks::{self, Park};
 use crate::store::{AuditedTx, ReadTx};
 
@@ -99,6 +101,10 @@ impl Verb for Unparking {
 
     fn parameters(&self) -> Value {
         recorded::merge([json!(self.cap), self.guards.parameters()])
+    }
+
+    fn members(&self, selected: Members) -> Members {
+        selected.without([NoOp::NotParked])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<WorkRow>>> {

@@ -34,8 +34,8 @@ impl Lines {
         }
         self.grouped_rows_block.set(tx.capabilities().grouped_rows_block());
         let mut lines = BTreeMap::new();
-        for table in [WorkTable::Outbox, WorkTable::Perspective] {
-            let of_table = rows(planned.iter()).filter(|row| row.table == table);
+        for table in WorkTable::ALL {
+            let of_table = rows(planned.iter()).filter(|row| row.table == table && row.can_have_followers());
             let streams: BTreeSet<Uuid> = of_table.filter_map(|row| row.stream_id).collect();
             let streams: Vec<Uuid> = streams.into_iter().collect();
             if let Some(line) = store::line(tx, table, &streams).await? {
@@ -56,13 +56,13 @@ impl Lines {
         followers::behind(self.lines.borrow().as_ref()?.get(&row.table)?, row.message_id, away)
     }
 
-    /// The first few outbox rows that wait behind this one. A promote records them, because rows leave no trace after
-    /// they run.
+    /// The first few messages that wait behind this one. A promote records them, because rows leave no trace of their
+    /// order after they run.
     pub fn next_waiting(&self, row: &WorkRow, away: &BTreeSet<Uuid>) -> Vec<Uuid> {
         const FEW: usize = 5;
         let lines = self.lines.borrow();
         let line = lines.as_ref().and_then(|lines| lines.get(&row.table));
-        let line = line.filter(|_| row.table == WorkTable::Outbox && self.stands_in_line(row));
+        let line = line.filter(|_| row.table != WorkTable::Perspective && self.stands_in_line(row));
         let mut next = line.map_or_else(Vec::new, |line| followers::next_waiting(line, row.message_id, away));
         next.truncate(FEW);
         next
@@ -75,8 +75,9 @@ impl Lines {
             return None;
         }
         let stream = match row.table {
+            WorkTable::Inbox if row.is_unstored => "the later events of its stream",
             WorkTable::Inbox => {
-                return Some("inbox rows don't block streams, so the stream continues without it".to_owned());
+                return Some("it doesn't block its stream, so later messages can run before it".to_owned());
             }
             WorkTable::Outbox => "its stream",
             WorkTable::Perspective => "its stream in this projection",
@@ -148,11 +149,10 @@ impl Lines {
 
     /// Whether the row can block its stream.
     ///
-    /// Inbox rows and rows without a stream cannot. In most eras, neither can rows that wait to be grouped (facts §4,
-    /// §6.16).
+    /// In most eras, a row that waits to be grouped cannot (facts §6.16).
     fn stands_in_line(&self, row: &WorkRow) -> bool {
         let in_line = row.coalesce_group.is_none() || self.grouped_rows_block.get();
-        row.table != WorkTable::Inbox && row.stream_id.is_some() && in_line
+        row.can_have_followers() && in_line
     }
 
     /// Describes the earlier rows that still block this one, ignoring those that the same change makes `claimable`.

@@ -225,11 +225,21 @@ fn planned(
     };
     let mut objections = Vec::new();
     let mut warnings = Vec::new();
-    if row.processed_at.is_some() {
+    if row.was_refused() {
+        let message = format!(
+            "its stream refused the event, so it never ran and is now a dead letter; see {}",
+            command!("dlq show {id}")
+        );
+        objections.push(Objection::new("processed", message));
+    } else if row.processed_at.is_some() {
         objections.push(Objection::new("processed", "the row has already been processed"));
     }
     if let Some(holder) = row.instance_id.filter(|holder| row.leased(now) && live.contains(holder)) {
-        let message = format!("live instance {holder} is working on it");
+        let message = if row.awaits_stream_head() {
+            format!("live instance {holder} holds it until an earlier event of its stream is stored")
+        } else {
+            format!("live instance {holder} is working on it")
+        };
         objections.push(Objection::unless("--steal", "leased", message));
         warnings.push(format!("instance {holder} may overwrite this change when it reports its result"));
     }

@@ -52,10 +52,9 @@ async fn run(tx: &mut ReadTx<'_>, cache: &mut ServiceCache) -> Result<Reading> {
 fn behind(found: &BlockedLanes, circumstances: &Circumstances, stalled: i64) -> String {
     let stalls =
         |lane: &&Blocked| lane.head.as_read().is_some_and(|head| cause(head, circumstances).stalls());
-    let counted = |lane: &Blocked| match lane.place.table == WorkTable::Inbox.wh_name() {
-        // Nothing waits behind an inbox message.
-        true => Some(0),
-        false => lane.followers,
+    let counted = |lane: &Blocked| match lane.head.as_read() {
+        Some(head) if head.row.table == WorkTable::Inbox && !head.row.is_unstored => Some(0),
+        _ => lane.followers,
     };
     let followers: Option<Vec<i64>> = found.lanes.iter().filter(stalls).map(counted).collect();
     let all = followers.filter(|followers| i64::try_from(followers.len()) == Ok(stalled));

@@ -194,7 +194,7 @@ fn details(row: &Operation) -> Vec<String> {
     [Some(reason), repair, items, error, undoes, undone, Some(more)].into_iter().flatten().collect()
 }
 
-/// An operation's start time and id.
+/// The time at which an operation ran, and its id.
 type Place = TimePlace<(Instant, Uuid)>;
 
 impl listing::List for Operations {
@@ -225,7 +225,7 @@ impl listing::List for Operations {
     }
 
     fn key(&self, row: &Operation) -> Place {
-        Place::of(self.order, (row.started_at, row.operation_id))
+        Place::of(self.order, (row.ran_at(), row.operation_id))
     }
 
     fn in_order(&self, place: &Place) -> bool {
@@ -233,7 +233,7 @@ impl listing::List for Operations {
     }
 
     fn note_shown(&mut self, row: &Operation) {
-        self.showed_own |= row.action != Action::Look.name() && Some(&row.actor) == self.actor.as_ref();
+        self.showed_own |= row.action != Action::Look.name() && Some(row.ran_by()) == self.actor.as_deref();
         let unfinished = &mut self.unfinished;
         let first = unfinished.as_ref().is_none_or(|(_, state)| row.state == "running" && state != "running");
         let open = matches!(row.state.as_str(), "awaiting-approval" | "planned" | "running");
@@ -252,14 +252,15 @@ pub struct OperationLine {
     with_details: bool,
 }
 
-/// The report of `audit list` and `operation list`.
 /// Anybody can claim any actor, so show the role that the database saw. An actor is `NAME` or `NAME@HOST`.
-fn other_role(Operation { actor, database_role, .. }: &Operation) -> Option<String> {
-    let rest = actor.strip_prefix(database_role.as_str());
-    (!rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@')))
-        .then(|| format!("as {database_role}"))
+fn other_role(operation: &Operation) -> Option<String> {
+    let role = operation.applied_by_role.as_deref().unwrap_or(&operation.database_role);
+    let rest = operation.ran_by().strip_prefix(role);
+    let is_named_after_role = rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@'));
+    (!is_named_after_role).then(|| format!("as {role}"))
 }
 
+/// The report of `audit list` and `operation list`.
 pub static KIND: Kind<InService<OperationLine>> = Kind {
     name: "operations",
     version: 1,
@@ -267,9 +268,13 @@ pub static KIND: Kind<InService<OperationLine>> = Kind {
     columns: &[
         Column::new("operation_id", "operation ID").wide()
             .shows(|line| line.operation.operation_id.into()),
-        Column::new("started_at", "start time")
+        Column::new("time", "when the operation ran").drawn()
+            .shows(|line| line.operation.ran_at().into()),
+        Column::new("by", "who ran the operation").drawn()
+            .shows(|line| line.operation.ran_by().to_owned().into()),
+        Column::new("started_at", "start time, which for a plan is when it was stored").wide()
             .shows(|line| line.operation.started_at.into()),
-        Column::new("actor", "who ran the operation")
+        Column::new("actor", "who started the operation or stored the plan").wide()
             .shows(|line| line.operation.actor.clone().into()),
         Column::new("role", "the database role, if different from the actor").drawn()
             .shows(|line| other_role(&line.operation).into()),
@@ -317,6 +322,10 @@ pub static KIND: Kind<InService<OperationLine>> = Kind {
             .shows(|line| line.operation.era.clone().into()),
         Column::new("undone", "number of changed items that were later undone; null if none").wide().right()
             .shows(|line| line.operation.undone.into()),
+        Column::new("applied_at", "when a stored plan was first applied; otherwise null").wide()
+            .shows(|line| line.operation.applied_at.into()),
+        Column::new("applied_by", "who first applied a stored plan; otherwise null").wide()
+            .shows(|line| line.operation.applied_by.clone().into()),
         Column::new("details", "the reason, whether the change was undone, and the command to see more").drawn()
             .shows(|line| line.with_details.then(|| details(&line.operation)).into()),
     ],

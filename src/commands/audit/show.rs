@@ -330,6 +330,10 @@ pub static KIND: Kind<OperationRow> = Kind {
             .shows(|row| Rows::of(ITEM, &row.items).into()),
         Column::new("undone", "number of changed items that were later undone; null if none")
             .shows(|row| row.operation.undone.into()),
+        Column::new("applied_at", "when a stored plan was first applied; otherwise null")
+            .shows(|row| row.operation.applied_at.into()),
+        Column::new("applied_by", "who first applied a stored plan; otherwise null")
+            .shows(|row| row.operation.applied_by.clone().into()),
     ],
     id: "operation_id",
     shape: Shape::Record,

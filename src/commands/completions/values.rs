@@ -181,7 +181,7 @@ async fn dead_letters(tx: &mut ReadTx<'_>) -> Result<Vec<CompletionCandidate>> {
         let about = format!("{died}, {}: {error}", short_type(&letter.message_type));
         Some(offer(letter.dead_letter_id.to_string(), &about))
     };
-    Ok(newest.into_iter().filter_map(offer).collect())
+    Ok(newest.into_iter().filter_map(|(_, letter)| offer(letter)).collect())
 }
 
 /// Offers stuck streams or their head messages, each described by its error or cause.

@@ -15,7 +15,7 @@ use crate::context::Context;
 use crate::domain::dead_letter::{DeadLetter, Next};
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::judgement::Judgement;
-use crate::domain::order::{TimeOrder, TimePlace};
+use crate::domain::order::{DeadLetterPosition, TimeOrder, TimePlace};
 use crate::domain::printed::command;
 use crate::domain::signature::signature;
 use crate::domain::tables::table_name;
@@ -80,13 +80,15 @@ pub struct ListedLetter {
     tenant: Option<String>,
 }
 
-/// Dead letter ids are UUIDv7, so they sort by time.
-type Place = TimePlace<Uuid>;
+type Place = TimePlace<DeadLetterPosition>;
 
 impl listing::List for DeadLetters {
-    type Row = Decoded<ListedLetter>;
+    type Row = (DeadLetterPosition, Decoded<ListedLetter>);
     type Line = ListedLetter;
     type Key = Place;
+
+    // Every portion costs a scan of the table, because the time has no index.
+    const PORTION: u64 = 5_000;
 
     fn kind(&self) -> &'static Kind<InService<ListedLetter>> {
         &KIND
@@ -101,7 +103,9 @@ impl listing::List for DeadLetters {
     ) -> Result<Vec<Self::Row>> {
         let after = after.map(|after| (*after.key.key(), after.inclusive));
         let recovery = tx.capabilities().recovery();
-        let rows = dead_letters::list(tx, &self.filter, self.order, after, limit).await?;
+        let listed = dead_letters::list(tx, &self.filter, self.order, after, limit).await?;
+        let (positions, rows): (Vec<_>, Vec<_>) = listed.into_iter().unzip();
+
         let verdicts = shown.needs(Lookup::Verdict) || !self.filter.messages.verdicts.is_empty();
         let judgements = judged_letters(tx, &self.filter.messages, verdicts, &rows).await?;
         let ids = rows.iter().filter_map(Decoded::as_read).map(|row| row.dead_letter_id);
@@ -115,10 +119,11 @@ impl listing::List for DeadLetters {
                 judgement,
             })
         };
-        Ok(rows.into_iter().zip(judgements).map(letter).collect())
+        let letters = rows.into_iter().zip(judgements).map(letter);
+        Ok(positions.into_iter().zip(letters).collect())
     }
 
-    fn keep(&self, row: &Self::Row) -> bool {
+    fn keep(&self, (_, row): &Self::Row) -> bool {
         match row {
             Decoded::Read(ListedLetter { letter, judgement, .. }) => {
                 self.filter.messages.admits(letter.error_text.as_deref(), judgement.as_ref())
@@ -127,12 +132,8 @@ impl listing::List for DeadLetters {
         }
     }
 
-    fn key(&self, row: &Self::Row) -> Place {
-        let id = match row {
-            Decoded::Read(ListedLetter { letter, .. }) => letter.dead_letter_id,
-            Decoded::Unreadable(odd) => odd.id,
-        };
-        Place::of(self.order, id)
+    fn key(&self, (position, _): &Self::Row) -> Place {
+        Place::of(self.order, *position)
     }
 
     fn in_order(&self, place: &Place) -> bool {
@@ -143,18 +144,15 @@ impl listing::List for DeadLetters {
         capabilities.dead_letter_home().to_owned()
     }
 
-    fn note_shown(&mut self, row: &Self::Row) {
-        self.shown.push(match row {
-            Decoded::Read(ListedLetter { letter, .. }) => letter.dead_letter_id,
-            Decoded::Unreadable(odd) => odd.id,
-        });
+    fn note_shown(&mut self, (position, _): &Self::Row) {
+        self.shown.push(position.id);
     }
 
     fn notes(&self) -> Vec<String> {
         self.filter.messages.local_times()
     }
 
-    fn next_steps(&self, first: &Self::Row, service: &str) -> Vec<Step> {
+    fn next_steps(&self, (_, first): &Self::Row, service: &str) -> Vec<Step> {
         let Some(ListedLetter { letter, .. }) = first.as_read() else { return Vec::new() };
         vec![
             ("show the first one", command!("dlq show {}", letter.dead_letter_id).of(service)),
@@ -166,7 +164,7 @@ impl listing::List for DeadLetters {
         self.filter.messages.note_when_nothing_found()
     }
 
-    fn line(&self, row: Self::Row) -> Decoded<ListedLetter> {
+    fn line(&self, (_, row): Self::Row) -> Decoded<ListedLetter> {
         row
     }
 }

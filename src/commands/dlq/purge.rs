@@ -42,6 +42,7 @@ impl Purge {
             ));
         }
         let selection = json!({"filter": self.filter.recorded(&context.settings), "finished": true});
+        self.filter.messages.refuse_empty_text()?;
         let members = Members::Finished(Box::new(self.filter.filter(&context.settings)?));
         let verb = Purging { options: PurgeOptions { keep_seconds: self.keep.as_secs() }, guard: self.guard };
         changes::run(context, &verb, &Chosen::new(members, selection), &self.change, &self.bulk).await

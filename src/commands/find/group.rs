@@ -281,9 +281,11 @@ impl Group {
             [] => None,
             [one] => Some(one.sentence()),
             all if back == all.len() => None,
-            [first, ..] if back == 0 => {
-                Some(format!("a replay would skip all of them; reason for the first: {}", first.why))
-            }
+            [first, ..] if back == 0 => Some(format!(
+                "a replay would skip all of them; reason for the first: {}{}",
+                first.why,
+                first.remedy()
+            )),
             _ => Some(format!("a replay would requeue {back} of them and explain why it skips the rest")),
         }
     }
@@ -314,7 +316,7 @@ impl Group {
                     None => command!("dlq show {}", ids()),
                 }));
                 next.extend(self.replay());
-                if self.replays.iter().any(|replay| replay.replayable) {
+                if self.replays.iter().any(|replay| replay.replayable_in_bulk) {
                     match filter {
                         Some(filter) => next.push(of(command!("replay {filter}"))),
                         None if self.hits.len() <= MAX_NAMED_IDS => {

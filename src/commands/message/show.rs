@@ -4,6 +4,7 @@ use clap::Args;
 use uuid::Uuid;
 
 use super::report::whole_error;
+use crate::changes::verbs::replay::outlooks;
 use crate::commands::looks::ViewedMessages;
 use crate::commands::other_ids;
 use crate::commands::payload::{Payload, PayloadFlags};
@@ -52,6 +53,7 @@ impl Show {
         let named = self.ids.read(context.console)?;
         let payload = self.payload.wanted(context)?;
         let (mut rows, mut warnings, mut next) = (Vec::new(), Vec::new(), None);
+        let mut open_letter = None;
         let mut seen = ViewedMessages::default();
         let mut unknown: Vec<String> =
             named.malformed.iter().map(|word| format!("'{word}' is not a valid id")).collect();
@@ -75,6 +77,7 @@ impl Show {
                 let notes = found.trace.unread().chain(&found.trace.not_searched).chain(&found.held_up);
                 warnings.extend(notes.cloned());
                 next = found.trace.next_command(&found.service);
+                open_letter = found.trace.open_dead_letter().map(|letter| (found.service.clone(), letter));
                 found.mark_seen(&mut seen);
                 let TracedMessage { service, trace, body, trace_url, .. } = found;
                 let details =
@@ -83,7 +86,13 @@ impl Show {
             }
         }
         let any_known = !rows.is_empty();
-        let next = next.filter(|_| rows.len() == 1);
+        let next = match (next, open_letter) {
+            _ if rows.len() != 1 => None,
+            (None, Some(letter)) if context.console.layout().is_for_people() => {
+                suggest_replay(context, letter).await?
+            }
+            (next, _) => next,
+        };
         seen.record(context, &self.payload.look.why(&context.settings)).await;
         let status = context.emit(&KIND, &rows, &Summary::new())?;
         warnings.dedup();
@@ -92,6 +101,23 @@ impl Show {
         next.iter().for_each(|next| context.console.note(next));
         Ok(status_of_shown(status, any_known, !unknown.is_empty()))
     }
+}
+
+/// Suggests the replay that would work for a dead letter of a service, or says why none would.
+async fn suggest_replay(context: &mut Context<'_>, (service, id): (String, Uuid)) -> Result<Option<String>> {
+    let mut outlooks = outlooks(&mut context.store, &context.settings, &[(service.clone(), id)]).await?;
+    let Some(outlook) = outlooks.remove(&id) else { return Ok(None) };
+
+    Ok(Some(match outlook.flags.as_deref() {
+        Some([]) => {
+            format!("next: {} returns it to its original queue", command!("replay {id}").of(service.as_str()))
+        }
+        Some(flags) => {
+            let replay = command!("replay {id} {}", flags.join(" ")).of(service.as_str());
+            format!("next: {replay} replays it, although {}", outlook.why)
+        }
+        None => outlook.sentence(),
+    }))
 }
 
 impl TracedMessage {

@@ -127,7 +127,7 @@ impl TableRow {
     }
 }
 
-// Only the outbox groups messages, and nothing blocks in the inbox. A column is null where it does not apply.
+// Only the outbox groups messages. A column is null where it does not apply.
 const TABLES: &[Field<TableRow>] = &[
     Column::new("table", "outbox, inbox or perspective")
         .shows(|row| row.table.name().into()),
@@ -149,10 +149,10 @@ const TABLES: &[Field<TableRow>] = &[
         .shows(|row| row.counts.map(|counts| counts.poison).into()),
     Column::new(
         "blocked",
-        "stream heads that block later rows, counted per table and perspective; null for the inbox, which never blocks",
+        "stream heads that block later rows, counted per table and perspective; null for the inbox unless an event blocks there",
     )
     .right()
-    .shows(|row| row.survey.filter(|_| row.table != WorkTable::Inbox).map(|survey| survey.blocked).into()),
+    .shows(|row| row.survey.filter(|survey| row.table != WorkTable::Inbox || survey.blocked > 0).map(|survey| survey.blocked).into()),
     Column::new("stalled", "stream heads that are stuck until someone intervenes, whether or not they block other rows").right()
         .shows(|row| row.survey.map(|survey| survey.stalled).into()),
     Column::new("oldest", "when the oldest unprocessed row was stored").spare()

@@ -263,13 +263,13 @@ impl Reader<'_> {
                 format!("Showing {CHANGES} changes (each actor's most recent). Run {all} to list them all."),
             );
         }
-        operations.sort_by_key(|operation| (operation.started_at, operation.operation_id));
+        operations.sort_by_key(|operation| (operation.ran_at(), operation.operation_id));
         let changes = operations.into_iter().map(|operation| Change {
             result: counts(&operation),
             command: command!("audit show {}", operation.operation_id).of(self.service).line(),
             operation_id: operation.operation_id,
-            started_at: operation.started_at,
-            actor: operation.actor,
+            started_at: operation.ran_at(),
+            actor: operation.ran_by().to_owned(),
             action: operation.action,
             state: operation.state,
             done: operation.done,

@@ -8,7 +8,7 @@ use crate::changes::bulk::BulkFlags;
 use crate::changes::verbs::park::{Parking, ResetFlag};
 use crate::changes::work::Guards;
 use crate::changes::work::retention::RetentionFlag;
-use crate::changes::{self, Chosen};
+use crate::changes::{self, Chosen, Verb};
 use crate::context::Context;
 use crate::domain::conclusion::Conclusion;
 use crate::domain::filter::{MessageFilter, WorkFilter};
@@ -45,10 +45,10 @@ impl Park {
             ..WorkFilter::default()
         };
         let verb = Parking::new(Moment::none(), self.retention, self.reset, self.guards);
-        let chosen = Chosen::new(Members::WorkRows(Box::new(filter)), json!({"quarantine": stream}));
+        let chosen = Chosen::new(verb.members(Members::work_rows(filter)), json!({"quarantine": stream}));
         let conclusion = changes::run(context, &verb, &chosen, &self.change, &self.bulk).await?;
         context.console.note(
-            "Parked messages block the stream's later messages in the outbox and projections, but not in the inbox.",
+            "Parked messages block the stream's later messages. In the inbox, only events that aren't stored yet do.",
         );
         context.next_step("to let them run again", &command!("stream unpark {stream}"));
         Ok(conclusion)

@@ -159,7 +159,9 @@ pub(in crate::commands) fn explained(
             let cause = cause(facts, around);
             let blocking = blocks(&facts.row, around);
             let state = match &cause {
+                _ if facts.row.was_refused() => "refused",
                 Cause::NotBlocked if facts.row.processed_at.is_some() => "done",
+                Cause::AwaitsStreamHead => "blocked",
                 cause if !blocking && entry.before > 0 && !matches!(cause, Cause::LiveLease { .. }) => {
                     "blocked"
                 }
@@ -309,7 +311,7 @@ pub static KIND: Kind<InService<ExplainedEntry>> = Kind {
         .shows(|row| row.work().and(row.entry.position).into()),
         Column::new(
             "state",
-            "claimable (ready to run), blocked (waiting for an earlier message), done, a cause from stream-diagnosis, or dead-letter- followed by its status",
+            "claimable (ready to run), blocked (waiting for an earlier message), done, refused (by its stream), a cause from stream-diagnosis, or dead-letter- followed by its status",
         )
         .shows(|row| row.state_cell()),
         Column::new("blocks", "whether it blocks later messages").wide()

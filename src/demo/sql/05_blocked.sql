@@ -66,6 +66,8 @@ WHERE scheduled_for > now() AND scheduled_for < now() + interval '3 minutes';
 UPDATE wh_inbox_state AS w SET attempts = 16, instance_id = i.instance_id, lease_expiry = now() - interval '9 minutes'
 FROM arrival AS a, instance AS i
 WHERE w.message_id = a.message_id AND a.j = 5 AND a.n IN (18, 87, 144) AND i.name = 'vanished';
+-- The service stores an event at its first claim (facts §4).
+UPDATE wh_inbox_state SET chain_emitted_at = received_at WHERE is_event AND attempts > 0;
 
 -- Two projection items that have reached the failure limit (facts §1.4).
 UPDATE wh_perspective_events AS w

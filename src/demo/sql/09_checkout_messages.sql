@@ -45,7 +45,8 @@ SELECT message_id, receiver, format('Shop.%s, Shop.%s', type, regexp_replace(typ
        true, sent_at, sender
 FROM unsettled WHERE source_table = 'wh_inbox';
 SELECT pg_temp.complete_inbox();
-UPDATE wh_inbox_state AS s SET attempts = u.attempts FROM unsettled AS u WHERE u.message_id = s.message_id;
+UPDATE wh_inbox_state AS s SET attempts = u.attempts, chain_emitted_at = s.received_at
+FROM unsettled AS u WHERE u.message_id = s.message_id;
 INSERT INTO wh_message_deduplication (message_id, first_seen_at, observation_count)
 SELECT message_id, sent_at, 1 FROM unsettled WHERE source_table = 'wh_inbox';
 INSERT INTO wh_active_streams (stream_id, partition_number, assigned_instance_id)

@@ -40,6 +40,8 @@ pub enum Cause {
         /// The latest time at which the wait ends.
         until: Instant,
     },
+    /// A live instance holds the received event, but can't run it until an earlier event is stored.
+    AwaitsStreamHead,
     /// The row waits to be grouped with others, which is normal.
     Coalescing(String),
     /// No claim can take or finish the row. This is permanent, unless the reason is a locked or rewinding cursor.
@@ -136,6 +138,7 @@ impl Cause {
             Self::Unclaimed(Unclaimed::HandoverOverdue { .. }) => "partition-handover-overdue",
             Self::Unclaimed(Unclaimed::NotTaken(_)) => "unclaimed",
             Self::AwaitsSequence { .. } => "awaits-commit-sequence",
+            Self::AwaitsStreamHead => "awaits-stream-head",
             Self::InstanceStopped { .. } => "instance-stopped",
             Self::Coalescing(_) => "coalescing",
             Self::NeverClaimable(NeverClaimable::NoStream) => "never-no-stream",
@@ -299,6 +302,7 @@ fn leased(row: &WorkRow, around: &Circumstances) -> Option<Cause> {
         return Some(Cause::NeverClaimable(NeverClaimable::LeaseWithoutEnd { instance_id }));
     };
     Some(match (expiry >= around.now(), around.live(instance_id)) {
+        (true, true) if row.awaits_stream_head() => Cause::AwaitsStreamHead,
         (true, true) => Cause::LiveLease { instance_id, expires: expiry },
         (true, false) => Cause::DeadLease(DeadLease::InstanceGone { instance_id, expires: expiry }),
         (false, true) => Cause::DeadLease(DeadLease::InstanceAlive { instance_id, expired: expiry }),

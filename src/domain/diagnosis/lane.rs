@@ -110,7 +110,8 @@ impl Diagnosed {
 ///
 /// An outbox row blocks if it has a stream, is unprocessed and is scheduled for later. A lease alone does not block,
 /// and in most eras neither does a row that waits to be grouped. A projection item blocks if it is leased or scheduled
-/// for later, even after it was processed. An inbox row never blocks.
+/// for later, even after it was processed. An inbox event blocks later events if it is not stored yet and
+/// can't be claimed.
 pub fn blocks(row: &WorkRow, around: &Circumstances) -> bool {
     let now = around.now();
     let later = row.scheduled_for.is_some_and(|time| time > now);
@@ -119,7 +120,10 @@ pub fn blocks(row: &WorkRow, around: &Circumstances) -> bool {
             let in_line = row.coalesce_group.is_none() || around.grouped_rows_block;
             row.stream_id.is_some() && row.processed_at.is_none() && in_line && later
         }
-        WorkTable::Inbox => false,
+        WorkTable::Inbox => {
+            let is_leased_indefinitely = row.instance_id.is_some() && row.lease_expiry.is_none();
+            row.is_unstored && row.processed_at.is_none() && (later || is_leased_indefinitely)
+        }
         WorkTable::Perspective => {
             later || row.instance_id.is_some() && row.lease_expiry.is_some_and(|expiry| expiry > now)
         }
@@ -187,8 +191,11 @@ pub fn diagnose(facts: LaneFacts, around: &Circumstances, service: Option<&str>)
     diagnosed.asked = asked.and_then(|(place, (facts, cause))| {
         let (subject, _) = diagnosed.subject.as_ref()?;
         // Rows that were stored at the same moment do not wait for each other.
-        let later =
-            facts.row.table == WorkTable::Perspective || facts.row.created_at > subject.row.created_at;
+        let later = match facts.row.table {
+            WorkTable::Outbox => facts.row.created_at > subject.row.created_at,
+            WorkTable::Inbox => facts.row.is_unstored,
+            WorkTable::Perspective => true,
+        };
         let first = head.filter(|head| place > *head && later).map(|_| subject.row.message_id);
         (subject.row.message_id != facts.row.message_id).then(|| sentence::asked(&facts, &cause, first, now))
     });

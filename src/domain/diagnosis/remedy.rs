@@ -105,6 +105,7 @@ impl RemedyInputs<'_> {
         let instance_at_fault = match self.cause {
             // Attempts mean nothing here: the row is leased repeatedly until its event is stamped.
             Cause::AwaitsSequence { .. } => return !row.status.is_failed(),
+            Cause::AwaitsStreamHead => return true,
             Cause::InstanceStopped { .. }
             | Cause::Unclaimed(
                 Unclaimed::NoInstance
@@ -160,6 +161,7 @@ impl RemedyInputs<'_> {
             }
             Cause::InstanceStopped { .. }
             | Cause::AwaitsSequence { .. }
+            | Cause::AwaitsStreamHead
             | Cause::Coalescing(_)
             | Cause::Unclaimed(
                 Unclaimed::Owned { live: false, .. }
@@ -271,6 +273,7 @@ impl RemedyInputs<'_> {
                 runs_out(*expires, now),
                 self.followers()
             )),
+            Cause::AwaitsStreamHead => later("it runs once the earlier event is stored".to_owned()),
             Cause::AwaitsSequence { until } => later(format!(
                 "it is published when its event is stamped, {} at the latest; then {}. Check the service's log to see why the commit stamper is late",
                 until.relative_to(now),
@@ -399,14 +402,14 @@ impl RemedyInputs<'_> {
         }
         let effect = match self.facts.row.table {
             _ if parked => "no effect: it is already parked".to_owned(),
-            WorkTable::Inbox => {
+            WorkTable::Inbox if !self.facts.row.is_unstored => {
                 "it waits until you unpark it, and other messages bypass it; the service deletes inbox messages after several days".to_owned()
             }
             // A row without a stream has no followers.
             _ if self.facts.row.stream_id.is_none() => {
                 "it waits until you unpark it; it blocks no other messages".to_owned()
             }
-            WorkTable::Outbox | WorkTable::Perspective => {
+            _ => {
                 format!("it waits until you unpark it, and blocks {}", match self.lane.followers() {
                     (0, true) => "all later messages in the stream".to_owned(),
                     (count, true) => format!("{} behind it and any that arrive later", messages(count)),

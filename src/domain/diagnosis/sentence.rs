@@ -112,7 +112,8 @@ pub(super) fn asked(facts: &RowFacts, cause: &Cause, first: Option<Uuid>, now: I
     let (id, own) = (named(facts), phrase(facts, cause, now));
     match first {
         Some(first)
-            if matches!(cause, Cause::NotBlocked | Cause::Unclaimed(_)) && !has_no_attempts_left(facts) =>
+            if matches!(cause, Cause::NotBlocked | Cause::Unclaimed(_) | Cause::AwaitsStreamHead)
+                && !has_no_attempts_left(facts) =>
         {
             format!("{id} is waiting behind {first} and can run once that message no longer blocks it")
         }
@@ -167,6 +168,7 @@ pub(super) fn phrase(facts: &RowFacts, cause: &Cause, now: Instant) -> String {
         Cause::InstanceStopped { .. } => {
             "is waiting for another instance to take over its stream because the owner stopped".to_owned()
         }
+        Cause::AwaitsStreamHead => "is waiting for an earlier event of its stream to be stored".to_owned(),
         Cause::AwaitsSequence { until } => {
             format!("is waiting for its event to get a commit sequence (the wait ends {} at the latest)", until.relative_to(now))
         }
@@ -260,6 +262,9 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
         Cause::DeadLease(dead) => dead_lease(facts, dead, around),
         Cause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, around),
         Cause::InstanceStopped { instance_id, freed_by } => takeover(*instance_id, *freed_by, around),
+        Cause::AwaitsStreamHead => {
+            "the message is fine; the service stores received events in order, and another instance holds an earlier one".to_owned()
+        }
         Cause::AwaitsSequence { .. } => {
             "the message is fine, but the commit stamper is late; the service publishes events in stream order, and only once they have a commit sequence"
                 .to_owned()

@@ -78,6 +78,7 @@ fn row(table: WorkTable, minutes: u64) -> RowFacts {
             coalesce_group: None,
             at_most_once: None,
             state_missing: false,
+            is_unstored: false,
         },
         claimed_at: None,
         owner: None,

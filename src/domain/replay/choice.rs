@@ -82,9 +82,8 @@ pub fn rivalry(letter: &DeadLetter, other: &Candidate) -> Option<Rivalry> {
     if unrecovered(rival) {
         return (!other.is_out_of_play()).then_some(Rivalry::Unrecovered);
     }
-    let died = |letter: &DeadLetter| (letter.dead_lettered_at, letter.dead_letter_id);
-    let since =
-        died(rival) > died(letter) || rival.recovered_at.is_some_and(|at| at > letter.dead_lettered_at);
+    let since = rival.chronological_key() > letter.chronological_key()
+        || rival.recovered_at.is_some_and(|at| at > letter.dead_lettered_at);
     since.then_some(Rivalry::RecoveredSince)
 }
 
@@ -115,7 +114,7 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
                     .iter()
                     .copied()
                     .filter(|candidate| keep(candidate))
-                    .max_by_key(|found| failure_order(found))
+                    .max_by_key(|found| found.letter.chronological_key())
             };
             let ours = |candidate: &Candidate| candidate.owner != Owner::Foreign;
             let open: Vec<&Candidate> = of_message
@@ -136,11 +135,6 @@ pub fn choose(named: Uuid, table: Option<SourceTable>, candidates: &[Candidate])
     Some(choice_with_rivals(chosen, candidates, ambiguous))
 }
 
-/// A sort key that puts the newest dead letter last.
-fn failure_order(candidate: &Candidate) -> (crate::domain::tools::instant::Instant, Uuid) {
-    (candidate.letter.dead_lettered_at, candidate.letter.dead_letter_id)
-}
-
 fn choice_with_rivals(
     chosen: &Candidate,
     candidates: &[Candidate],
@@ -155,18 +149,20 @@ fn choice_with_rivals(
             && replay_table(&other.letter) == replay_table(letter)
     });
     let recovered_since =
-        candidates.iter().map(|other| (other, failure_order(other))).filter(|(other, at)| {
+        candidates.iter().map(|other| (other, other.letter.chronological_key())).filter(|(other, at)| {
             other.letter.source_id == letter.source_id
                 && !unrecovered(&other.letter)
                 && other.owner != Owner::Foreign
                 && replay_table(&other.letter) == replay_table(letter)
-                && *at > failure_order(chosen)
+                && *at > chosen.letter.chronological_key()
         });
     let recovered_since =
         recovered_since.max_by_key(|(_, at)| *at).map(|(other, _)| other.letter.dead_letter_id);
     let (mut others, mut out_of_play, mut newer) = (Vec::new(), Vec::new(), None);
     for rival in rivals {
-        if rival.letter.source_table == letter.source_table && failure_order(rival) > failure_order(chosen) {
+        if rival.letter.source_table == letter.source_table
+            && rival.letter.chronological_key() > chosen.letter.chronological_key()
+        {
             newer = Some(rival.letter.dead_letter_id);
         } else if rival.is_out_of_play() {
             out_of_play.push(rival.letter.clone());

@@ -62,9 +62,11 @@ pub struct Details {
     pub held: Option<Holder>,
     /// The message is in the work table already.
     pub present: bool,
+    /// Its row is present only because the service refused the event and has not deleted the row yet (facts §4).
+    pub refused_row_remains: bool,
     /// The projection item that has the same stream, perspective and event.
     pub unique_holder: Option<Uuid>,
-    /// The work row as it was when one of our operations promoted it.
+    /// The work row as it was when one of our operations promoted it, unless the service had made up its columns.
     pub before: Option<BeforeImage>,
     /// Its schedule before it was dead-lettered, if known. Infinity if it was parked.
     pub scheduled_for: Option<Instant>,
@@ -118,4 +120,6 @@ pub struct Event {
 pub struct Habits {
     /// Whether it is an event; `None` where no row of the type is known.
     pub is_event: Option<bool>,
+    /// Its flags; `None` where no row of the type is known, or the rows differ.
+    pub flags: Option<i32>,
 }

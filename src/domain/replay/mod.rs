@@ -2,6 +2,7 @@
 //! objections. [`crate::store::service::replay_facts`] supplies the facts.
 
 pub mod choice;
+pub mod earlier;
 pub mod facts;
 pub mod held;
 pub mod objections;

@@ -4,10 +4,10 @@ use uuid::Uuid;
 
 use super::choice::{Candidate, unrecovered};
 use super::facts::{Body, Details, Facts};
-use super::order::Cursor;
+use super::order::{Cursor, LaterEvents};
 use super::ownership::Owner;
 use super::placement::{Place, Tail};
-use super::restore::Restoration;
+use super::restore::{EVENT_FLAGS, Restoration};
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
@@ -43,8 +43,8 @@ pub struct Rules {
 
 /// All objections, the most serious first.
 pub fn objections(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Objection> {
-    if let Some(at) = facts.evidence.stream.purged_at {
-        return vec![rerun::purged(at)];
+    if let Some(purge) = facts.evidence.stream.purge {
+        return vec![rerun::purged(purge)];
     }
     let mut found = identity(facts);
     found.extend(state(facts, rules));
@@ -100,7 +100,9 @@ fn state(facts: &Facts, rules: Rules) -> Vec<Objection> {
     if !unrecovered(letter) {
         let when =
             letter.recovered_at.map_or_else(|| "before".to_owned(), |at| format!("at {}", at.rfc3339()));
-        let became = if facts.details.present {
+        let became = if facts.details.refused_row_remains {
+            "its stream then refused the event, which never ran".to_owned()
+        } else if facts.details.present {
             format!("the message is now in the {where_to}")
         } else {
             format!("the message is no longer in the {where_to}, so it was processed or deleted")
@@ -190,7 +192,9 @@ fn destination(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Ob
         return vec![Objection::new("unknown-table", message)];
     };
     let mut found = Vec::new();
-    if details.present && unrecovered(letter) {
+    if details.refused_row_remains && unrecovered(letter) {
+        found.push(rerun::refused_row_remains());
+    } else if details.present && unrecovered(letter) {
         let message = format!("the message is already in the {table} and would run twice");
         found.push(Objection::new("already-back", message));
     }
@@ -296,6 +300,11 @@ fn guarantees(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<Obj
             "is_event" => {
                 ("kind-lost", "can't tell whether it is an event, so it would be handled as a command")
             }
+            EVENT_FLAGS => (
+                "flags-lost",
+                "can't tell whether the event is ephemeral or collective, so it would be stored permanently as an \
+                 ordinary event",
+            ),
             _ => ("lossy", "one of its original column values can't be restored"),
         };
         found.push(Objection::unless("--allow-lossy", code, message));
@@ -310,6 +319,16 @@ pub fn overtaken(place: Place) -> Option<Objection> {
         Place::Tail(_, Tail::NoGap) => Some(Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)),
         _ => None,
     }
+}
+
+/// Objects if a received event would be stored after later ones that wait in the inbox.
+///
+/// It arrives anew, so only its origin's commit sequence can put it first. That is of no use if the service requeues it
+/// at its next scan, by when the others have run.
+pub fn overtaken_in_inbox(later: LaterEvents, handed_over: bool) -> Option<Objection> {
+    let is_overtaken = later.waits_unsequenced || later.waits && handed_over;
+    let message = "newer events of its stream are waiting in the inbox, and it would be stored after them";
+    is_overtaken.then(|| Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message))
 }
 
 /// Describes what delayed the row before it was dead-lettered. A replay does not restore that.
@@ -328,7 +347,8 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     let details = &facts.details;
     let deliberate_hold = details.held.iter().filter(|keeper| !keeper.imported);
     let mut sentences: Vec<String> = deliberate_hold.map(|keeper| keeper.sentence.clone()).collect();
-    if restoration.inferred.contains(&"is_event") {
+    let is_kind_assumed = restoration.inferred.contains(&"is_event") && !facts.evidence.is_event;
+    if is_kind_assumed {
         let kind = if facts.habits.is_event == Some(true) { "an event" } else { "a command" };
         sentences.push(format!("assuming that it is {kind}, like other messages of its type"));
     }
@@ -400,10 +420,8 @@ pub fn warnings(facts: &Facts, restoration: &Restoration, rules: Rules) -> Vec<S
     {
         sentences.push("the service will add its event to the event store, which can't be undone".to_owned());
     }
-    // The event flag has its own warning.
-    let copied: Vec<&str> = restoration.inferred.iter().copied().filter(|name| *name != "is_event").collect();
-    if !copied.is_empty() {
-        sentences.push(format!("copied from other messages of its type: {}", copied.join(", ")));
+    if restoration.inferred.contains(&"flags") && !is_kind_assumed {
+        sentences.push("assuming that it has the same flags as other events of its type".to_owned());
     }
     sentences
 }

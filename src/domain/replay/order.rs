@@ -7,7 +7,7 @@ pub enum LaterRan {
     Yes,
     No,
     Unknown,
-    /// There is no order to break: no stream, or the inbox, where nothing blocks (facts §4).
+    /// There is no order to break: no stream, or an inbox message that is a command or already stored (facts §4).
     Unordered,
 }
 
@@ -41,6 +41,19 @@ pub struct LaterMessages {
     /// A message that waited behind this one when it was promoted neither waits nor is dead.
     pub follower_ran: bool,
     pub cursor: Cursor,
+    /// Set for a received event that is not stored yet.
+    pub events: Option<LaterEvents>,
+}
+
+/// The events that follow a received event which has yet to be stored, and so has no version in its stream.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct LaterEvents {
+    /// One of them is in the event store.
+    pub is_stored: bool,
+    /// One of them waits in the inbox.
+    pub waits: bool,
+    /// One that waits would be stored first, because no commit sequence says that it is later.
+    pub waits_unsequenced: bool,
 }
 
 /// The position of a projection's cursor relative to the event (facts §1.5).
@@ -56,7 +69,14 @@ pub enum Cursor {
 /// Whether later messages ran, and by what evidence.
 pub fn ran(table: WorkTable, has_stream: bool, later: &LaterMessages) -> (LaterRan, String) {
     let (ran, evidence) = match (table, later.version) {
-        (WorkTable::Inbox, _) => (LaterRan::Unordered, "the inbox doesn't wait for missing rows"),
+        (WorkTable::Inbox, _) => match later.events {
+            Some(events) if events.is_stored || later.follower_ran => (
+                LaterRan::Yes,
+                "a newer event of the stream is in the event store, and this one would be stored after it",
+            ),
+            Some(_) => (LaterRan::No, "no newer event of the stream is in the event store"),
+            None => (LaterRan::Unordered, "the inbox doesn't wait for missing rows"),
+        },
         _ if !has_stream => (LaterRan::Unordered, "it has no stream"),
         _ if later.leased => (LaterRan::Yes, "a live instance is working on a newer row in the stream"),
         (WorkTable::Perspective, _) => match later.cursor {
@@ -129,7 +149,15 @@ mod tests {
     }
 
     #[test]
-    fn inbox_rows_and_rows_without_a_stream_have_no_order() {
+    fn the_event_store_tells_about_a_received_event_that_is_not_stored() {
+        let inbox =
+            |events| ran(WorkTable::Inbox, true, &LaterMessages { events, ..LaterMessages::default() }).0;
+        assert_eq!(inbox(Some(LaterEvents::default())), LaterRan::No);
+        assert_eq!(inbox(Some(LaterEvents { is_stored: true, ..LaterEvents::default() })), LaterRan::Yes);
+    }
+
+    #[test]
+    fn other_inbox_rows_and_rows_without_a_stream_have_no_order() {
         let leased = LaterMessages { leased: true, ..LaterMessages::default() };
         assert_eq!(ran(WorkTable::Inbox, true, &leased).0, LaterRan::Unordered);
         assert_eq!(ran(WorkTable::Outbox, false, &leased).0, LaterRan::Unordered);

@@ -13,30 +13,37 @@ pub struct Restoration {
     pub lost: Vec<&'static str>,
 }
 
+/// The name in [`Restoration::lost`] for flags that decide how a received event is stored, for example as an ephemeral
+/// one (facts §4).
+pub const EVENT_FLAGS: &str = "event_flags";
+
 /// Columns that get the values of a new message if they cannot be restored.
 pub const NEW: [&str; 4] = ["status", "created_at", "flags", "priority"];
 
 impl Restoration {
+    /// The service derives every column from the message and its type.
+    pub fn by_service() -> Self {
+        Self { source: "service", ..Self::default() }
+    }
+
     /// The columns whose values cannot be recovered, which may change how the message is handled.
     pub fn truly_lost(&self) -> impl Iterator<Item = &'static str> {
         self.lost.iter().copied().filter(|name| !NEW.contains(name))
     }
 }
 
-/// Works out which columns can be restored. `has_priority` says whether the table has that column.
-pub fn restoration(facts: &Facts, has_priority: bool) -> Restoration {
+/// Works out which columns can be restored. `has_column` says whether the message's work table has a column.
+pub fn restoration(facts: &Facts, has_column: impl Fn(&str) -> bool) -> Restoration {
     let details = &facts.details;
-    let (mut lost, mut inferred) = (Vec::new(), Vec::new());
-    if facts.handed_over {
-        return Restoration { source: "service", inferred, lost };
-    }
+    let mut lost = Vec::new();
+    let mut inferred = Vec::new();
     if details.before.is_some() {
         return Restoration { source: "before-image", inferred, lost };
     }
     let saved = details.saved_is_event.is_some();
     // The hops of a message tell its scope, source and priority (facts §3.6).
     let saved_or_in_hops = saved || details.has_hops;
-    if has_priority && !saved_or_in_hops {
+    if has_column("priority") && !saved_or_in_hops {
         lost.push("priority");
     }
     if facts.table == Some(WorkTable::Perspective) {
@@ -47,16 +54,27 @@ pub fn restoration(facts: &Facts, has_priority: bool) -> Restoration {
     if event.is_none() && !saved_or_in_hops {
         lost.push("scope");
     }
-    if !saved && !event.is_some_and(|event| event.flags) {
-        lost.push("flags");
-    }
+
     // An outbox message that is an event is in the event store of its own service.
-    if !saved && event.is_none() && facts.table == Some(WorkTable::Inbox) {
-        match facts.habits.is_event {
+    let is_unstored = !saved && event.is_none() && facts.table == Some(WorkTable::Inbox);
+    let is_event = if facts.evidence.is_event { Some(true) } else { facts.habits.is_event };
+    let will_be_stored =
+        is_unstored && is_event == Some(true) && facts.stream_id.is_some() && has_column("flags");
+    if will_be_stored && facts.habits.flags.is_some() {
+        inferred.push("flags");
+    } else if !saved && !event.is_some_and(|event| event.flags) {
+        lost.push("flags");
+        if will_be_stored {
+            lost.push(EVENT_FLAGS);
+        }
+    }
+    if is_unstored {
+        match is_event {
             Some(_) => inferred.push("is_event"),
             None => lost.push("is_event"),
         }
     }
+
     lost.push("status");
     if facts.table == Some(WorkTable::Outbox) {
         lost.push("created_at");

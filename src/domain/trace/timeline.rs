@@ -200,6 +200,7 @@ fn work_row(row: &WorkRow, entries: &mut Vec<Entry>) {
         entries.push(Entry::new(time, what, place.clone()).of(row.message_id));
     }
     if let Some(time) = row.processed_at {
-        entries.push(Entry::new(time, "processed", place).of(row.message_id));
+        let what = if row.was_refused() { "refused" } else { "processed" };
+        entries.push(Entry::new(time, what, place).of(row.message_id));
     }
 }

@@ -1,11 +1,12 @@
 //! Describes where a message is and what happens to it next, claiming no more than the rows show.
 
+use uuid::Uuid;
+
 use super::MessageTrace;
 use crate::domain::backoff::{DEFAULT_MAX_ATTEMPTS, explain};
 use crate::domain::dead_letter::Next;
 use crate::domain::incarnation::{Incarnation, NEVER_RAN};
 use crate::domain::printed::{Command, command};
-use crate::domain::replay::choice::only_by_service;
 use crate::domain::status::MessageStatus;
 use crate::domain::tools::instant::Instant;
 use crate::domain::work_row::WorkRow;
@@ -46,30 +47,28 @@ impl MessageTrace {
         next
     }
 
-    /// Suggests a command that replays the message, frees it or explains its wait. Returns `None` if the message is
-    /// finished or the service has already put it back.
+    /// Suggests a command that frees the message or explains its wait. Returns `None` if it is in no queue.
     pub fn next_command(&self, service: &str) -> Option<String> {
-        let line = |command: Command, what: &str| Some(format!("next: {} {what}", command.of(service)));
-        if let Some(row) = self.work.iter().find(|row| row.processed_at.is_none()) {
-            let id = row.message_id;
-            return match row.state_missing {
-                true => line(self.command("retry", row, ""), "creates its missing state row"),
-                false => {
-                    line(command!("stream blocked {id}"), "explains why it is waiting and what you can do")
-                }
-            };
-        }
-        let open = self.dead.iter().find(|row| row.letter.recovered_at.is_none())?;
-        let id = open.letter.dead_letter_id;
-        match only_by_service(self.recovery, &open.letter) {
-            _ if open.letter.next(self.recovery) == Next::InQueue => None,
-            true => line(command!("dlq retry-by-service {id}"), "asks the service to requeue it"),
-            false => line(command!("replay {id}"), "returns it to its original queue"),
-        }
+        let row = self.work.iter().find(|row| row.processed_at.is_none())?;
+        let (command, what) = if row.state_missing {
+            (self.command("retry", row, ""), "creates its missing state row")
+        } else {
+            (command!("stream blocked {}", row.message_id), "explains why it is waiting and what you can do")
+        };
+        Some(format!("next: {} {what}", command.of(service)))
+    }
+
+    /// The newest dead letter from which the message could be requeued.
+    pub fn open_dead_letter(&self) -> Option<Uuid> {
+        let letter = &self.dead.iter().find(|row| row.letter.recovered_at.is_none())?.letter;
+        (letter.next(self.recovery) != Next::InQueue).then_some(letter.dead_letter_id)
     }
 
     fn next_of(&self, row: &WorkRow, now: Instant, service: &str) -> String {
         let command = |verb: &str, flags: &str| self.command(verb, row, flags).of(service);
+        if row.was_refused() {
+            return "nothing; its stream refused the event, so it never ran, and maintenance will delete this row".to_owned();
+        }
         if row.processed_at.is_some() {
             return "nothing; it has been processed".to_owned();
         }
@@ -94,6 +93,10 @@ impl MessageTrace {
         }
         if row.coalesce_group.is_some() {
             return "the service will group it with other messages".to_owned();
+        }
+        if row.awaits_stream_head() {
+            let look = command!("stream blocked {}", row.message_id).of(service);
+            return format!("it runs after an earlier event of its stream (see {look})");
         }
         // Such a lease counts as running, but nothing ever ends it.
         if let (Some(holder), None) = (row.instance_id, row.lease_expiry) {
@@ -152,10 +155,14 @@ impl MessageTrace {
 }
 
 fn place(row: &WorkRow) -> String {
-    let state = if row.processed_at.is_some() {
+    let state = if row.was_refused() {
+        "refused"
+    } else if row.processed_at.is_some() {
         "processed"
     } else if row.parked() {
         "parked"
+    } else if row.awaits_stream_head() {
+        "waiting for an earlier event"
     } else if row.instance_id.is_some() {
         "leased"
     } else if row.status.contains(MessageStatus::FAILED) {

@@ -97,6 +97,17 @@ fn classify(sqlstate: &str) -> (ExitStatus, Option<&'static str>) {
     }
 }
 
+/// Whether the error may come from text that is not valid UTF-8, which a SQL_ASCII database accepts.
+pub(in crate::store) fn is_invalid_text(error: &Error) -> bool {
+    const CHARACTER_NOT_IN_REPERTOIRE: &str = "22021";
+
+    let mut causes = std::iter::successors(std::error::Error::source(error), |cause| cause.source());
+    causes.any(|cause| {
+        let code = cause.downcast_ref::<Refusal>().map(|refusal| refusal.code.as_str());
+        code == Some(CHARACTER_NOT_IN_REPERTOIRE) || cause.is::<std::str::Utf8Error>()
+    })
+}
+
 fn driver_failure(doing: &str, error: sqlx::Error) -> Error {
     match error {
         sqlx::Error::Io(_) | sqlx::Error::Tls(_) | sqlx::Error::WorkerCrashed | sqlx::Error::PoolClosed => {
@@ -117,7 +128,6 @@ fn driver_failure(doing: &str, error: sqlx::Error) -> Error {
                 ExitStatus::Failed,
                 format!("could not {doing}: a value is not valid UTF-8 or nests too deeply"),
             )
-            .hint(format!("if the database's encoding is SQL_ASCII, {} lists the rows", command!("doctor")))
             .because(error)
         }
         error => Error::bug(format!("could not {doing}")).because(error),

@@ -42,11 +42,11 @@ queries! {
 #[derive(Clone, Debug, Default)]
 pub struct OperationFilter {
     pub services: Vec<String>,
-    /// Begun at this time or later.
+    /// Ran at this time or later.
     pub since: Option<Bound>,
-    /// Begun at this time or earlier.
+    /// Ran at this time or earlier.
     pub until: Option<Bound>,
-    /// Matches the actor or the OS user.
+    /// Matches the actor or the OS user of whoever planned or applied it.
     pub actor: Option<Glob>,
     pub actions: Vec<String>,
     /// The id of an operation, message, dead letter or stream.
@@ -103,6 +103,22 @@ pub struct Operation {
     pub undone: Option<i64>,
     /// The first item, as it was named.
     pub first_item: Option<String>,
+    /// When a stored plan was first applied. The fields above describe its planning.
+    pub applied_at: Option<Instant>,
+    pub applied_by: Option<String>,
+    pub applied_by_role: Option<String>,
+}
+
+impl Operation {
+    /// When it began to make changes, or when it was planned if it hasn't yet.
+    pub fn ran_at(&self) -> Instant {
+        self.applied_at.unwrap_or(self.started_at)
+    }
+
+    /// The actor at the time of [`ran_at`](Self::ran_at).
+    pub fn ran_by(&self) -> &str {
+        self.applied_by.as_deref().unwrap_or(&self.actor)
+    }
 }
 
 /// Lists matching operations in time order.

@@ -86,6 +86,13 @@ impl Capabilities {
         self.column("wh_outbox", "coalesce_group") && !self.split_inbox()
     }
 
+    /// Whether a received event that is not stored yet holds back the later events of its stream (facts §4).
+    ///
+    /// The rule has no sign of its own. It came shortly before the recovery that follows a message.
+    pub fn has_inbox_chain(&self) -> bool {
+        self.recovery().follows_message && self.column("wh_inbox_state", "chain_emitted_at")
+    }
+
     /// Whether an index covers all waiting outbox rows of a stream. The probe lists this index among the tables.
     pub fn outbox_stream_index(&self) -> bool {
         self.table("idx_outbox_stream_run")

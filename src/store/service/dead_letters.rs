@@ -15,8 +15,9 @@ use crate::domain::dead_letter::DeadLetter;
 use crate::domain::failure_reason::FailureReason;
 use crate::domain::filter::DeadLetterFilter;
 use crate::domain::message;
-use crate::domain::order::TimeOrder;
+use crate::domain::order::{DeadLetterPosition, TimeOrder};
 use crate::domain::status::{Disposition, RecoveryStatus};
+use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::change::AuditedTx;
 use crate::store::postgres::lenient::{AnyDepth, LossyText};
@@ -46,30 +47,47 @@ pub(in crate::store) const ERROR_TEXT: i32 = 4_000;
 /// The column that identifies an unreadable dead letter.
 const DEAD_LETTER: &str = "dead_letter_id";
 
+/// The time of a listed dead letter, which can be read even if the rest of its row can't.
+#[derive(FromRow)]
+struct ListedAt {
+    dead_letter_id: Uuid,
+    dead_lettered_at: Instant,
+}
+
 /// Lists the matching dead letters by time. The filter's signatures and verdicts are not applied.
+///
+/// `after` is the position at which the previous page ended, and whether a row at that position is still to be listed.
 pub async fn list(
     tx: &mut ReadTx<'_>,
     filter: &DeadLetterFilter,
     order: TimeOrder,
-    after: Option<(Uuid, bool)>,
+    after: Option<(DeadLetterPosition, bool)>,
     limit: i64,
-) -> Result<Vec<Decoded<DeadLetter>>> {
+) -> Result<Vec<(DeadLetterPosition, Decoded<DeadLetter>)>> {
     tx.capabilities().require_dead_letters()?;
-    let sql = LIST;
-    let newest = order == TimeOrder::Newest;
-    let doing = "list the dead letters";
     let beyond = parts::narrow_search(tx, filter, order).await?;
-    let list = filters::dead_letters(sql, filter, &Admitted::ANY, FilterContext::by(tx))
-        .bind(after.map(|(id, _)| id))
+
+    let previous = after.map(|(position, _)| position);
+    let by_id_alone = previous.is_some_and(|position| position.dead_lettered_at.is_none());
+    let list = filters::dead_letters(LIST, filter, &Admitted::ANY, FilterContext::by(tx))
+        .bind(previous.and_then(|position| position.dead_lettered_at).unwrap_or(Instant::NegInfinity))
+        .bind(previous.map(|position| position.id))
         .bind(after.is_some_and(|(_, inclusive)| inclusive))
         .bind(limit)
         .bind(ERROR_TEXT)
-        .bind(newest);
-    let rows = tx.decoded(doing, DEAD_LETTER, list).await?;
+        .bind(order == TimeOrder::Newest)
+        .bind(by_id_alone);
+    let rows: Vec<(ListedAt, _)> = tx.keyed("list the dead letters", DEAD_LETTER, list).await?;
+
     if let Some(beyond) = beyond.filter(|_| (rows.len() as i64) < limit) {
         parts::leave_out(tx, &beyond);
     }
-    Ok(rows)
+
+    let position = |listed: ListedAt| DeadLetterPosition {
+        dead_lettered_at: if by_id_alone { None } else { Some(listed.dead_lettered_at) },
+        id: listed.dead_letter_id,
+    };
+    Ok(rows.into_iter().map(|(listed, letter)| (position(listed), letter)).collect())
 }
 
 /// A dead letter with the facts that decide whether it may run again.
@@ -206,13 +224,24 @@ pub fn ask_state(ids: &[Uuid]) -> [Statement; 2] {
     [by_id(ids.to_vec(), Ids::DeadLetters), statement(BACK_IN_WORK).bind(ids)]
 }
 
+/// The work row of a message that also has a dead letter.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum RowInWork {
+    Live,
+    /// What is left of an event that its stream refused (facts §4).
+    Refused,
+}
+
 /// Finds the dead letters whose message is already in the table that they would return to.
-pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeSet<Uuid>> {
+pub async fn back_in_work(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<BTreeMap<Uuid, RowInWork>> {
     if ids.is_empty() {
-        return Ok(BTreeSet::new());
+        return Ok(BTreeMap::new());
     }
+
     let find = statement(BACK_IN_WORK).bind(ids.to_vec());
-    tx.ids("check whether the messages were requeued", find).await
+    let rows: Vec<(Uuid, bool)> = tx.rows("check whether the messages were requeued", find).await?;
+    let row = |(id, was_refused)| (id, if was_refused { RowInWork::Refused } else { RowInWork::Live });
+    Ok(rows.into_iter().map(row).collect())
 }
 
 #[derive(FromRow)]

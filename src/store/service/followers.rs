@@ -10,13 +10,14 @@ use crate::store::postgres::statement::statement;
 
 queries! {
     OUTBOX = [sql!("service/followers/outbox.sql")];
+    INBOX = [sql!("service/followers/inbox.sql")];
     PERSPECTIVE = [sql!("service/followers/perspective.sql")];
 }
 
 /// The maximum number of rows to read.
 const ROWS: i64 = 10_000;
 
-/// Reads the rows of these streams in one table. Inbox rows never wait for each other (facts §4).
+/// Reads the rows of these streams in one table. In the inbox, only unstored events wait for each other (facts §4).
 ///
 /// Returns `None` if there are too many, or if the query takes over half a second. It can be slow because era C has no
 /// index on all rows of an outbox stream.
@@ -30,7 +31,7 @@ pub async fn line(tx: &mut ReadTx<'_>, table: WorkTable, of: &[Uuid]) -> Result<
             statement(OUTBOX).bind(of.to_vec()).bind(ROWS).bind(grouped)
         }
         WorkTable::Perspective => statement(PERSPECTIVE).bind(of.to_vec()).bind(ROWS),
-        WorkTable::Inbox => return Ok(Some(Vec::new())),
+        WorkTable::Inbox => statement(INBOX).bind(of.to_vec()).bind(ROWS),
     };
     let line: Option<Vec<QueuedRow>> =
         tx.rows_in_time("check for messages waiting behind the rows", find).await?;

@@ -6,6 +6,8 @@ pub const PASSING: &str = sql!("service/dead_letters/passing.sql");
 pub const SCOPED: &str = sql!("service/dead_letters/scoped.sql");
 /// Follows [`PASSING`], and adds whether a dead letter needs a decision.
 pub const NEEDS_DECISION: &str = sql!("service/dead_letters/needs_decision.sql");
+/// Follows [`PASSING`], and defines `matching`: what a change selects. The query's own parameters start at $23.
+pub const MATCHING: &str = sql!("record/bulk/matching_dead_letters.sql");
 /// The messages that some dead letter ids or message ids refer to.
 pub const ASKED: &str = sql!("service/replay/asked.sql");
 /// The rows that a replay requeues.

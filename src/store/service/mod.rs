@@ -36,6 +36,7 @@ pub mod parts;
 pub mod poison;
 pub mod privileges;
 pub mod replay_facts;
+pub mod replay_order;
 pub mod replay_owners;
 pub mod rerun;
 pub mod sagas;

@@ -20,7 +20,7 @@ use crate::domain::signature::{ErrorSignature, signature};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::{Decoded, ReadTx};
-use crate::store::postgres::statement::statement;
+use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
     pub(in crate::store) FORMER_DEATHS = [sql!("service/replay/former_deaths.sql")],
@@ -39,7 +39,7 @@ queries! {
     // Which of these types are events, because projections follow them.
     // $1 message types
     PROJECTED = ["
-        SELECT DISTINCT a.message_type::text AS message_type, true AS is_event
+        SELECT DISTINCT a.message_type::text AS message_type, true AS is_event, NULL::int AS flags
         FROM wh_message_associations AS a
         WHERE a.message_type = ANY ($1) AND a.association_type = 'perspective'"],
         needs: ["wh_message_associations"];
@@ -63,6 +63,8 @@ struct DetailsRow {
     schedule: Value,
     too_long: Option<String>,
     present: bool,
+    refused_row_remains: bool,
+    before_is_made_up: bool,
     unique_holder: Option<Uuid>,
     before_created_at: Option<Instant>,
     before_position: Option<i64>,
@@ -82,26 +84,32 @@ struct DetailsRow {
     held_notes: Option<String>,
 }
 
+/// The statement of [`details`], to prefetch it.
+pub fn ask_details(tx: &ReadTx<'_>, found: &ReplayCandidates, ids: &[Uuid]) -> Statement {
+    let image = |id: &Uuid| found.images.get(id).copied();
+    statement(DETAILS)
+        .bind(ids.to_vec())
+        .bind(ids.iter().map(|id| image(id).map(|(operation, _)| operation)).collect::<Vec<_>>())
+        .bind(ids.iter().map(|id| image(id).map(|(_, ordinal)| ordinal)).collect::<Vec<_>>())
+        .bind(ids.iter().map(|id| found.events.get(id).copied()).collect::<Vec<_>>())
+        .bind(tx.capabilities().orders_by_version())
+}
+
 /// Reads the details of these dead letters and related rows. Decoding failures are returned separately.
 pub async fn details(
     tx: &mut ReadTx<'_>,
     found: &ReplayCandidates,
     ids: &[Uuid],
 ) -> Result<(BTreeMap<Uuid, Details>, BTreeMap<Uuid, String>)> {
-    let image = |id: &Uuid| found.images.get(id).copied();
-    let ask = statement(DETAILS)
-        .bind(ids.to_vec())
-        .bind(ids.iter().map(|id| image(id).map(|(operation, _)| operation)).collect::<Vec<_>>())
-        .bind(ids.iter().map(|id| image(id).map(|(_, ordinal)| ordinal)).collect::<Vec<_>>())
-        .bind(ids.iter().map(|id| found.events.get(id).copied()).collect::<Vec<_>>())
-        .bind(tx.capabilities().orders_by_version());
+    let ask = ask_details(tx, found, ids);
     let rows = tx.decoded::<DetailsRow>("read the dead letters", "dead_letter_id", ask).await?;
     let (rows, odd) = Decoded::split(rows);
     let mut details: BTreeMap<Uuid, Details> = rows
         .into_iter()
         .map(|row| {
             let id = row.dead_letter_id;
-            let before = found.images.get(&id).map(|&(operation_id, ordinal)| BeforeImage {
+            let image = if row.before_is_made_up { None } else { found.images.get(&id) };
+            let before = image.map(|&(operation_id, ordinal)| BeforeImage {
                 operation_id,
                 ordinal,
                 created_at: row.before_created_at,
@@ -134,6 +142,7 @@ impl DetailsRow {
             event_id,
             held: self.held_notes.as_deref().and_then(held),
             present: self.present,
+            refused_row_remains: self.refused_row_remains,
             unique_holder: self.unique_holder,
             before,
             scheduled_for: self.before_scheduled_for,
@@ -298,6 +307,7 @@ pub async fn surroundings(
 struct HabitsRow {
     message_type: String,
     is_event: Option<bool>,
+    flags: Option<i32>,
 }
 
 /// Learns what is usual for each of these inbox message types.
@@ -308,10 +318,13 @@ pub async fn habits(tx: &mut ReadTx<'_>, types: &BTreeSet<String>) -> Result<BTr
     let ask = statement(HABITS).bind(types.iter().cloned().collect::<Vec<_>>()).bind(SAMPLE);
     let mut rows: Vec<HabitsRow> = tx.rows("read existing rows of this type", ask).await?;
     if rows.len() < types.len() && tx.capabilities().table("wh_message_associations") {
-        let ask = statement(PROJECTED).bind(types.iter().cloned().collect::<Vec<_>>());
+        let unsampled = types.iter().filter(|name| rows.iter().all(|row| row.message_type != **name));
+        let ask = statement(PROJECTED).bind(unsampled.cloned().collect::<Vec<_>>());
         rows.extend(tx.rows::<HabitsRow>("determine which types are events", ask).await?);
     }
-    Ok(rows.into_iter().map(|row| (row.message_type, Habits { is_event: row.is_event })).collect())
+
+    let habits = |row: HabitsRow| (row.message_type, Habits { is_event: row.is_event, flags: row.flags });
+    Ok(rows.into_iter().map(habits).collect())
 }
 
 #[derive(FromRow)]

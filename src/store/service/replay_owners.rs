@@ -125,7 +125,9 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
             superseded,
         });
     }
-    found.candidates.sort_by_key(|candidate| (candidate.letter.source_id, candidate.letter.dead_letter_id));
+    found
+        .candidates
+        .sort_by_key(|candidate| (candidate.letter.source_id, candidate.letter.chronological_key()));
     Ok(found)
 }
 

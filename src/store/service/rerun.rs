@@ -6,7 +6,7 @@ use sqlx::FromRow;
 use uuid::Uuid;
 
 use crate::domain::failure_reason::FailureReason;
-use crate::domain::rerun::{Evidence, Restore, Stream, Successor};
+use crate::domain::rerun::{Evidence, Purge, Restore, Stream, Successor};
 use crate::domain::tables::{SourceTable, WorkTable};
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
@@ -18,9 +18,10 @@ queries! {
     // $1 their ids
     OF_DEAD_LETTERS = ["
         WITH message AS (
-            SELECT d.*
+            SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id, d.sent_type AS message_type,
+                   d.perspective_name, d.metadata, d.envelope, d.failure_reason, d.last_recovery_at
             FROM unnest($1::uuid[]) AS asked (id)
-            CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
+            CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
         )", EVIDENCE],
         needs: ["wh_dead_letters"];
 
@@ -102,6 +103,7 @@ struct EvidenceRow {
     is_event: bool,
     is_stored: bool,
     body_gone: bool,
+    stream_id: Option<Uuid>,
     purged_at: Option<Instant>,
     sealed_at: Option<Instant>,
     archived: bool,
@@ -124,7 +126,7 @@ impl EvidenceRow {
             is_event: self.is_event,
             is_stored: self.is_stored,
             stream: Stream {
-                purged_at: self.purged_at,
+                purge: self.stream_id.zip(self.purged_at).map(|(stream_id, at)| Purge { stream_id, at }),
                 sealed_at: self.sealed_at,
                 archived: knows_archive.then_some(self.archived),
                 restore,

@@ -19,26 +19,39 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
         }
         None => table(name),
     };
+    // Only statements that ask for the column pay for planning its lookup.
+    let inbox = |rows: String| {
+        if !statement.contains("is_unstored") {
+            return rows;
+        }
+        let is_unstored = if schema.has_inbox_chain() { one_line(IS_UNSTORED) } else { "false".to_owned() };
+        format!("(SELECT t.*, {is_unstored} AS is_unstored FROM {rows} AS t)")
+    };
+
     Some(match name {
         "outbox_rows" => table("wh_outbox"),
         "outbox_part" => part("wh_outbox"),
         "dead_letters_part" => part("wh_dead_letters"),
         "perspective_rows" => table("wh_perspective_events"),
-        "inbox_rows" if schema.split_inbox() => query(sql!("service/shapes/inbox_parted.sql")),
-        "inbox_states" if schema.split_inbox() => table("wh_inbox_state"),
+        "inbox_rows" if schema.split_inbox() => inbox(query(sql!("service/shapes/inbox_parted.sql"))),
+        "inbox_states" if schema.split_inbox() => inbox(table("wh_inbox_state")),
         "stateful_inbox" if schema.split_inbox() => query(sql!("service/shapes/stateful_inbox.sql")),
         "stateless_inbox" if schema.split_inbox() => query(sql!("service/shapes/stateless_inbox.sql")),
-        "inbox_rows" | "inbox_states" | "stateful_inbox" => table("wh_inbox"),
+        "inbox_rows" | "inbox_states" => inbox(table("wh_inbox")),
+        "stateful_inbox" => table("wh_inbox"),
         "stateless_inbox" => format!("(SELECT * FROM {} AS t WHERE false)", table("wh_inbox")),
         "work" => query(sql!("service/shapes/work.sql")),
         "events" if schema.event_bodies() => query(sql!("service/shapes/events_apart.sql")),
         "events" | "event_rows" => table("wh_event_store"),
         "any_dead_letters" if schema.dead_letters() => table("wh_dead_letters"),
         "any_dead_letters" => query(sql!("service/shapes/no_dead_letters.sql")),
+        "dead_letters_as_sent" => query(sql!("service/shapes/dead_letters_as_sent.sql")),
         "recorded_items" if schema.operator_schema => "whizbang_operator.items".to_owned(),
         "recorded_items" => query(NO_ITEMS),
         "recorded_operations" if schema.operator_schema => "whizbang_operator.operations".to_owned(),
         "recorded_operations" => query(NO_OPERATIONS),
+        "dated_operations" => query(sql!("service/shapes/dated_operations.sql")),
+        "plan_applications" => query(sql!("service/shapes/applications.sql")),
         _ => {
             let (_, table, columns) = OPTIONAL.iter().find(|(shape, ..)| *shape == name)?;
             if schema.reads(table) { (*table).to_owned() } else { format!("(SELECT {columns} WHERE false)") }
@@ -46,9 +59,10 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
     })
 }
 
+const IS_UNSTORED: &str = sql!("service/shapes/is_unstored.sql");
 const NO_ITEMS: &str = "
     SELECT NULL::uuid AS operation_id, NULL::int AS ordinal, NULL::uuid AS dead_letter_id, NULL::text AS result,
-           NULL::uuid AS stream_id, NULL::jsonb AS before, NULL::jsonb AS after
+           NULL::uuid AS message_id, NULL::uuid AS stream_id, NULL::jsonb AS before, NULL::jsonb AS after
     WHERE false";
 const NO_OPERATIONS: &str =
     "SELECT NULL::uuid AS operation_id, NULL::text AS action, NULL::text AS service WHERE false";
@@ -82,7 +96,7 @@ const OPTIONAL: [(&str, &str, &str); 8] = [
 fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static str)> {
     match table {
         "wh_outbox" => vec![("coalesce_group", "NULL::text"), ("emission_position", "NULL::bigint")],
-        "wh_inbox" => vec![("state_missing", "false")],
+        "wh_inbox" => vec![("state_missing", "false"), ("flags", "NULL::int")],
         "wh_perspective_events" => vec![
             ("failures", "NULL::int"),
             ("partition_number", "NULL::int"),
@@ -94,6 +108,7 @@ fn stand_ins(table: &str, schema: &Capabilities) -> Vec<(&'static str, &'static 
         ],
         "wh_event_store" => vec![
             ("commit_sequence", "NULL::bigint"),
+            ("origin_service_id", "NULL::uuid"),
             ("origin_commit_sequence", "NULL::bigint"),
             ("supersede_key", "NULL::text"),
             ("supersede_group", "NULL::text"),

@@ -3,8 +3,10 @@
 use std::time::Duration;
 
 use crate::domain::standby::Standby;
-use crate::error::Result;
+use crate::error::{Error, Result};
+use crate::store::postgres::failure::is_invalid_text;
 use crate::store::postgres::read::{ReadTx, columns};
+use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::{Statement, statement};
 
 queries! {
@@ -58,4 +60,25 @@ pub async fn invalid_text(tx: &mut ReadTx<'_>, limit: Duration) -> Result<Option
     }
     let rows = tx.rows_within::<(String,)>(Some(limit), "look for invalid text", statement(INVALID_TEXT));
     Ok(rows.await?.map(|rows| rows.into_iter().map(|(name,)| name).collect()))
+}
+
+impl Store {
+    /// Names the rows at fault if `error` was caused by invalid text. The server's own error doesn't.
+    pub async fn blame_invalid_text(&mut self, error: Error) -> Error {
+        const SEARCH_LIMIT: Duration = Duration::from_secs(5);
+
+        if !is_invalid_text(&error) {
+            return error;
+        }
+
+        let search = async |tx: &mut ReadTx<'_>| invalid_text(tx, SEARCH_LIMIT).await;
+        let found = self.read_each(search).await.unwrap_or_default();
+        let rows: Vec<String> = found.into_iter().flatten().flatten().collect();
+        if rows.is_empty() {
+            return error;
+        }
+        error
+            .hint(format!("these rows have text that is not valid UTF-8: {}", rows.join(", ")))
+            .hint("correct their text with SQL, or use ids or a filter that leaves them out")
+    }
 }

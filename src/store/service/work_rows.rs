@@ -98,6 +98,10 @@ impl FromRow<'_, PgRow> for WorkRow {
                 .as_ref()
                 .and_then(message::at_most_once),
             state_missing: row.try_get("state_missing")?,
+            is_unstored: match row.try_get("is_unstored") {
+                Err(sqlx::Error::ColumnNotFound(_)) => false,
+                found => found?,
+            },
         })
     }
 }

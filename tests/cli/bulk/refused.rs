@@ -54,11 +54,13 @@ async fn a_decision_that_the_server_refuses_stops_no_other_of_its_chunk(db: Test
     ];
     for verb in decisions {
         let words = [&["dlq"], verb, &["--type", "Bulk.*", "--yes", "--chunk", "5"]].concat();
-        let done = program(&db, &words).run().expect_status(3);
-        // It was never held, so `unhold` skips it.
-        let (refused, skipped) = if verb[0] == "unhold" { (0, 1) } else { (1, 0) };
-        assert_eq!(totals(&done), [12, 11, skipped, refused, 0], "{verb:?}");
-        if refused > 0 {
+        let done = program(&db, &words).run();
+        if verb[0] == "unhold" {
+            // It was never held, so `unhold` ignores it.
+            assert_eq!(totals(&done.expect_status(0)), [11, 11, 0, 0, 0]);
+        } else {
+            let done = done.expect_status(3);
+            assert_eq!(totals(&done), [12, 11, 0, 1, 0], "{verb:?}");
             assert_eq!(server_refused(&done), 1, "{verb:?}");
         }
     }

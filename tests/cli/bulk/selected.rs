@@ -30,7 +30,7 @@ async fn a_message_with_several_dead_letters_is_one_item(db: TestDatabase) {
     let open = db.insert(outbox().source(message).at("-1h")).await;
     db.insert(recovered(outbox().source(settled).at("-3h"), "-2h")).await;
     let dry = replay(&db, &["--dry-run", "--max-items", "2"]).run().expect_status(0);
-    assert_eq!(summary(&dry)["matched"], 2, "with --again what came back is meant as well");
+    assert_eq!(summary(&dry)["matched"], 1, "not even --again replays a recovered one");
     let words =
         ["replay", "--type", "Bulk.*", "--allow-out-of-order", "--allow-lossy", "--yes", "--max-items", "1"];
     assert_eq!(totals(&program(&db, &words).run().expect_status(0)), [1, 1, 0, 0, 0]);
@@ -74,7 +74,7 @@ async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
     let other = db.insert(Row::outbox()).await.to_string();
     let (by_id, by_filter) = (statements(&["park", &other]), statements(&["park", "--type", "Bulk.*"]));
     assert!((6..=18).contains(&by_id.len()), "{by_id:#?}");
-    assert!(by_filter.len() <= by_id.len() + 2, "{by_filter:#?} by id {by_id:#?}");
+    assert!(by_filter.len() <= by_id.len() + 3, "{by_filter:#?} by id {by_id:#?}");
     let records: i64 = db.scalar("SELECT count(*) FROM whizbang_operator.audit").await;
     assert_eq!(records, 2);
     Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
@@ -83,9 +83,8 @@ async fn a_small_selection_is_one_transaction_and_one_record(db: TestDatabase) {
 async fn a_dry_run_the_question_and_the_change_have_the_same_numbers(db: TestDatabase) {
     for by_id in [false, true] {
         let name = if by_id { "Ids.Placed" } else { "Filter.Placed" };
-        // Two are replayed, one is given up, and one needs a flag that confirming a batch does not replace.
-        let letters =
-            [DeadLetter::alone(), DeadLetter::alone(), DeadLetter::outbox(), DeadLetter::alone().status(4)];
+        // Two are replayed, and two need a flag that confirming a batch does not replace.
+        let letters = [DeadLetter::alone(), DeadLetter::alone(), DeadLetter::outbox(), DeadLetter::outbox()];
         let mut ids = Vec::new();
         for letter in letters {
             ids.push(db.insert(letter.message_type(name)).await.to_string());
@@ -186,7 +185,8 @@ async fn all_needed_flags_are_named_at_once(db: TestDatabase) {
     let needed = "--allow-out-of-order --override-disposition";
     assert!(shown.stdout.contains(needed), "{}", shown.stdout);
     let words = ["replay", "--type", "Bulk.Flags", "--allow-lossy"];
-    let dry = program(&db, &[&words[..], &["--dry-run"]].concat()).run().expect_status(0);
+    let by_status = ["--status", "pending", "--status", "given-up", "--dry-run"];
+    let dry = program(&db, &[&words[..], &by_status].concat()).run().expect_status(0);
     assert!(dry.stderr.contains(needed), "{}", dry.stderr);
     screens.add_text("stderr", &dry.stderr);
     let done = program(&db, &[&words[..3], &flags, &["--yes"]].concat()).run().expect_status(0);

@@ -181,7 +181,7 @@ async fn a_stream_is_parked_and_freed_as_one_operation(db: TestDatabase) {
     // The first rows were parked already.
     let message = outbox[0].to_string();
     let again = ["stream", "park", &message, "--accept-deletion", "--yes"];
-    assert_eq!(totals(&program(&db, &again).run().expect_status(3)), [15, 1, 14, 0, 0]);
+    assert_eq!(totals(&program(&db, &again).run().expect_status(0)), [1, 1, 0, 0, 0]);
     let freed = program(&db, &["stream", "unpark", &id, "--yes", "--chunk", "4"]).run().expect_status(0);
     assert_eq!((totals(&freed), parked(&db).await), ([15, 15, 0, 0, 0], 0));
     let nothing = program(&db, &["stream", "unpark", &id, "--yes"]).run().expect_status(0);
@@ -216,7 +216,7 @@ async fn a_separately_parked_row_stays_parked(db: TestDatabase) {
     let (id, own) = (stream.to_string(), outbox[4].to_string());
     program(&db, &["park", &own, "--yes"]).run().expect_status(0);
     let quarantine = ["stream", "quarantine", &id, "--accept-deletion", "--yes"];
-    assert_eq!(totals(&program(&db, &quarantine).run().expect_status(3)), [14, 13, 1, 0, 0]);
+    assert_eq!(totals(&program(&db, &quarantine).run().expect_status(0)), [13, 13, 0, 0, 0]);
     let freed = program(&db, &["stream", "release", &id, "--yes"]).run().expect_status(0);
     assert_eq!((totals(&freed), parked(&db).await), ([13, 13, 0, 0, 0], 1));
 }

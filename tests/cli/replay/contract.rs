@@ -28,6 +28,7 @@ async fn twins(db: &TestDatabase, letter: Row) -> (TestDatabase, Uuid) {
     let letter = letter.at("-1h");
     let id = db.insert(letter.clone()).await;
     other.insert(letter).await;
+    db.insert(Row::earlier_event_of_the_type()).await;
     (other, id)
 }
 

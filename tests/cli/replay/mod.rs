@@ -1,7 +1,9 @@
 //! `whizbang replay`: each rule as a test, on each era.
 
+mod as_sent;
 mod by_service;
 mod contract;
+mod earlier;
 mod objections;
 mod order;
 mod places;

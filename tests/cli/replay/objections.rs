@@ -169,7 +169,7 @@ async fn a_message_that_died_twice_and_then_ran_is_never_replayed(db: TestDataba
         Whizbang::new(&db).args(words).args(flags).run().json()["summary"]["matched"].clone()
     };
     assert_eq!(by_filter(&[]), 0);
-    assert_eq!(by_filter(&flags), 1);
+    assert_eq!(by_filter(&flags), 0);
     Whizbang::new(&db).args(["dlq", "give-up", &letters[0].to_string(), "--reason", "r", "--yes"]).run();
     refused(&db, message, &flags, "recovered");
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_outbox").await, 0);
@@ -378,6 +378,7 @@ async fn an_unknown_owner_needs_assume_own_among_several_services(db: TestDataba
 }
 
 async fn a_message_that_this_service_received_is_its_own(db: TestDatabase) {
+    db.insert(Row::earlier_event_of_the_type()).await;
     second_service(&db).await;
     let message = Uuid::now_v7();
     db.insert(Row::deduplication(message, 1)).await;

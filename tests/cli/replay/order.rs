@@ -22,7 +22,7 @@ on_every_era_and_e!(
     a_cursor_past_the_event_rewinds,
     a_cursor_before_the_event_needs_no_flag,
 );
-on_every_era_and_e!(always: inbox_and_streamless_rows_never_need_the_order_flag);
+on_every_era_and_e!(always: a_lone_inbox_or_streamless_row_needs_no_order_flag);
 
 /// A dead outbox event of `stream` with version 1; gives its dead letter.
 async fn dead_event(db: &TestDatabase, id: Uuid, stream: Uuid) -> Uuid {
@@ -139,10 +139,16 @@ async fn a_cursor_before_the_event_needs_no_flag(db: TestDatabase) {
     done(&db, letter, &[]);
 }
 
-async fn inbox_and_streamless_rows_never_need_the_order_flag(db: TestDatabase) {
-    let arrived = if db.era() < Era::E { vec![DeadLetter::inbox(), DeadLetter::broker()] } else { vec![] };
-    for letter in arrived.into_iter().chain([DeadLetter::alone()]) {
+async fn a_lone_inbox_or_streamless_row_needs_no_order_flag(db: TestDatabase) {
+    db.insert(Row::earlier_event_of_the_type()).await;
+    let mut letters = vec![(DeadLetter::alone(), "no-order")];
+    if db.era() < Era::E {
+        // An import has yet to be stored, so later events could have overtaken it.
+        letters.extend([(DeadLetter::inbox(), "no-order"), (DeadLetter::broker(), "no")]);
+    }
+
+    for (letter, later_ran) in letters {
         let letter = db.insert(letter).await;
-        assert_eq!(done(&db, letter, &[])["after"]["later_ran"], "no-order");
+        assert_eq!(done(&db, letter, &[])["after"]["later_ran"], later_ran);
     }
 }

@@ -243,12 +243,13 @@ async fn what_the_envelope_tells_is_not_lost(db: TestDatabase) {
 }
 
 async fn the_type_decides_whether_an_inbox_message_is_an_event(db: TestDatabase) {
+    db.insert(Row::earlier_event_of_the_type()).await;
     let mut screens = Screens::per_era();
     let letter = |name: &str| DeadLetter::inbox().source(Uuid::now_v7()).message_type(name);
     let (event, unknown) =
         (db.insert(letter(MESSAGE_TYPE)).await, db.insert(letter("Shop.Ship, Shop")).await);
     let replayed = done(&db, event, &[]);
-    assert_eq!(replayed["after"]["inferred"], json!(["is_event"]));
+    assert_eq!(replayed["after"]["inferred"], json!(["flags", "is_event"]));
     screens.add_text("warnings", &replayed["warnings"]);
     refused(&db, unknown, &[], "kind-lost");
     let lost = done(&db, unknown, &["--allow-lossy"])["lost"].to_string();

@@ -8,6 +8,7 @@ use crate::on_every_era_and_e;
 use crate::support::command::Whizbang;
 use crate::support::data::{DeadLetter, WorkTable};
 use crate::support::database::TestDatabase;
+use crate::support::row::Row;
 use crate::support::screens::Screens;
 
 on_every_era_and_e!(
@@ -62,7 +63,9 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         &["replay", "--allow-out-of-order"],
         &["dlq", "give-up"],
     ];
-    let (source, stream) = (Uuid::now_v7(), Uuid::now_v7());
+    // It is the last message of its stream, so it holds back none of the others.
+    let source = Uuid::from_u128(0x0fff_ffff_ffff_7000_8000_0000_0000_0000);
+    let stream = Uuid::now_v7();
     let odd = db.insert(DeadLetter::outbox().source(source).stream(stream)).await;
     spoil(&db, "wh_dead_letters", "failure_reason", "dead_letter_id", odd).await;
     for verb in verbs {
@@ -77,6 +80,7 @@ async fn a_dead_letter_that_cannot_be_read_is_refused_alone(db: TestDatabase) {
         assert_eq!(codes(&done), [json!("unreadable"), json!(null)], "{verb:?}");
         let item = item(&done);
         assert_eq!((&item["dead_letter_id"], &item["message_id"]), (&json!(odd), &json!(source)));
+        db.execute(&format!("DELETE FROM wh_dead_letters WHERE dead_letter_id = '{good}'")).await;
     }
     let note = change(&db, 6, &["dlq", "note", &text(odd), "seen"]);
     assert_eq!(codes(&note), [json!("unreadable")]);
@@ -116,6 +120,7 @@ async fn a_message_that_may_run_from_an_unreadable_dead_letter_is_not_released(d
 }
 
 async fn a_row_with_an_extreme_timestamp_is_changed_normally(db: TestDatabase) {
+    db.insert(Row::earlier_event_of_the_type()).await;
     for at in ["294276-12-31T23:59:59.999999Z", "-infinity", "infinity"] {
         for table in WorkTable::ALL {
             let row = table.row().stream(Uuid::now_v7()).column(created_at(table), at);

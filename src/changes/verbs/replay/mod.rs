@@ -2,6 +2,7 @@
 
 mod edit;
 mod options;
+mod order;
 mod outlook;
 mod plan;
 mod sagas;
@@ -10,6 +11,6 @@ mod verb;
 
 pub use edit::{Editing, object_to_uneditable};
 pub use options::Options;
+pub use order::StreamOrder;
 pub use outlook::{Outlook, outlooks};
-pub use plan::later_ran;
 pub use verb::{Replaying, replaying};

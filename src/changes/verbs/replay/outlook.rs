@@ -22,6 +22,10 @@ pub struct Outlook {
     pub replayable: bool,
     /// The effect, or the reason for the refusal, without a full stop.
     pub why: String,
+    /// Whether it could be replayed together with the earlier dead letters of its stream.
+    pub replayable_in_bulk: bool,
+    /// The flags that a replay needs, or `None` if no flag helps.
+    pub flags: Option<Vec<&'static str>>,
 }
 
 impl Outlook {
@@ -30,16 +34,22 @@ impl Outlook {
         let mut decisive = item.decisive(&[]);
         decisive.retain(|objection| objection.code != "twice");
         if decisive.is_empty() {
-            return Self { replayable: true, why: item.effect.clone() };
+            return Self {
+                replayable: true,
+                why: item.effect.clone(),
+                replayable_in_bulk: true,
+                flags: Some(Vec::new()),
+            };
         }
         let why: Vec<&str> = decisive.iter().map(|objection| objection.message.as_str()).collect();
-        let flags: BTreeSet<&str> = decisive.iter().filter_map(|objection| objection.flag).collect();
-        let unless = match flags.len() {
-            0 => String::new(),
-            1 => format!("; use {} to replay it anyway", Vec::from_iter(flags).concat()),
-            _ => format!("; use {} together to replay it anyway", Vec::from_iter(flags).join(" ")),
-        };
-        Self { replayable: false, why: format!("{}{unless}", why.join("; ")) }
+        let flags: Option<BTreeSet<&str>> = decisive.iter().map(|objection| objection.flag).collect();
+        let flags = flags.map(Vec::from_iter);
+        Self {
+            replayable: false,
+            why: why.join("; "),
+            replayable_in_bulk: decisive.iter().all(|objection| objection.lapses_with.is_some()),
+            flags,
+        }
     }
 
     /// As a sentence without a full stop.
@@ -47,7 +57,16 @@ impl Outlook {
         if self.replayable {
             format!("it can be replayed, and {}", self.why)
         } else {
-            format!("it can't be replayed: {}", self.why)
+            format!("it can't be replayed: {}{}", self.why, self.remedy())
+        }
+    }
+
+    /// The end of a sentence that names the override flags, if any would help.
+    pub fn remedy(&self) -> String {
+        match self.flags.as_deref() {
+            None | Some([]) => String::new(),
+            Some([flag]) => format!("; use {flag} to replay it anyway"),
+            Some(flags) => format!("; use {} together to replay it anyway", flags.join(" ")),
         }
     }
 }

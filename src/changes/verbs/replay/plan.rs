@@ -1,6 +1,5 @@
 //! Plans a replay: reads the facts from the database and applies the rules of `domain::replay`.
 
-use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
@@ -8,6 +7,7 @@ use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::options::Options;
+use super::order::StreamOrder;
 use super::unknown::UnknownIds;
 use crate::changes::verbs::disposition;
 use crate::changes::verbs::handover::unknown_rival;
@@ -15,11 +15,13 @@ use crate::domain::change::{Planned, Target};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::recovery_policy::policy;
 use crate::domain::replay::choice::{Choice, choose, replay_table, unrecovered};
-use crate::domain::replay::facts::{Details, Facts, Habits};
-use crate::domain::replay::objections::{Rules, objections, overtaken, warnings};
-use crate::domain::replay::order::{LaterRan, ran};
+use crate::domain::replay::earlier::Routes;
+use crate::domain::replay::facts::{Details, Facts};
+use crate::domain::replay::objections::{Rules, objections, overtaken, overtaken_in_inbox, warnings};
+use crate::domain::replay::order::LaterRan;
 use crate::domain::replay::placement::{FormerPlace, Place, Unplaced, place};
 use crate::domain::replay::restore::{Restoration, restoration};
+use crate::domain::rerun::Route;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::tables::table_name;
@@ -29,8 +31,7 @@ use crate::store::ReadTx;
 use crate::store::record::closed_sagas::Sought;
 use crate::store::service::capabilities::Capabilities;
 use crate::store::service::dead_letters::UnreadableLetter;
-use crate::store::service::replay_facts::{self, Surroundings};
-use crate::store::service::{campaigns, instances, replay_owners, rerun, service_settings};
+use crate::store::service::{campaigns, instances, replay_facts, replay_owners, rerun, service_settings};
 
 #[derive(Clone, Debug)]
 pub struct Item {
@@ -81,14 +82,12 @@ fn unreadable(letters: &[UnreadableLetter], named: Uuid) -> Option<&UnreadableLe
     letters.iter().find(|odd| odd.dead_letter_id == named || odd.source_id == named)
 }
 
-/// Resolves the ids, collects the objections, and places each message. `habits` caches the usual column values of each
-/// message type, and gets the types that are new.
+/// Resolves the ids, collects the objections, and places each message.
 pub async fn plan(
     tx: &mut ReadTx<'_>,
     ids: &[Uuid],
     options: &Options,
     sagas: Sought<'_>,
-    habits: &RefCell<BTreeMap<String, Habits>>,
 ) -> Result<Vec<Planned<Item>>> {
     let (found, choices) = resolve(tx, ids, options).await?;
     let letters = || {
@@ -101,25 +100,9 @@ pub async fn plan(
         return Ok(choices.into_iter().map(|(id, _)| unknown.planned(id)).collect());
     }
     let (details, odd) = replay_facts::details(tx, &found, &chosen).await?;
-    let surroundings = replay_facts::surroundings(tx, &found, &chosen).await?;
+    let order = StreamOrder::read_with(tx, &found, &details).await?;
     let deaths = replay_facts::deaths(tx, &found, &chosen).await?;
     let evidence = rerun::of_dead_letters(tx, chosen.clone()).await?;
-    let is_event_unknown =
-        |known: &Details| known.before.is_none() && known.saved_is_event.is_none() && known.event.is_none();
-    let types: BTreeSet<String> = letters()
-        .filter(|letter| replay_table(letter) == Some(WorkTable::Inbox))
-        .filter(|letter| details.get(&letter.dead_letter_id).is_some_and(is_event_unknown))
-        .map(|letter| letter.message_type.clone())
-        .collect();
-    let unknown_types: BTreeSet<String> =
-        types.iter().filter(|name| !habits.borrow().contains_key(*name)).cloned().collect();
-    let mut learnt = replay_facts::habits(tx, &unknown_types).await?;
-    habits.borrow_mut().extend(
-        unknown_types
-            .into_iter()
-            .map(|name| (learnt.remove(&name).unwrap_or_default(), name))
-            .map(|(known, name)| (name, known)),
-    );
     let retention = service_settings::stuck_inbox_retention(tx).await?;
     let sagas = super::sagas::of(tx, sagas, letters()).await?;
     let by_service = tx.capabilities().recovery().follows_message
@@ -141,10 +124,9 @@ pub async fn plan(
         now: tx.now(),
         keeps_time_after: tx.now().saturating_sub(retention / 2),
         details,
-        surroundings,
+        order,
         deaths,
         evidence,
-        habits: habits.borrow().clone(),
     };
     let mut first: BTreeMap<(Option<WorkTable>, Uuid), Uuid> = BTreeMap::new();
     let mut planned = Vec::with_capacity(choices.len());
@@ -175,6 +157,7 @@ pub async fn plan(
         sagas.into_iter().for_each(|sagas| sagas.add_to(&mut item));
         planned.push(item);
     }
+    planner.check_earlier_letters(&mut planned);
     planner.place(&mut planned);
     let campaigns = campaigns::of_dead_letters(tx, &chosen, false).await?;
     for item in &mut planned {
@@ -183,22 +166,6 @@ pub async fn plan(
         item.warnings.extend(campaign.and_then(|(cohort, probe)| cohort.warning(*probe)));
     }
     Ok(planned)
-}
-
-/// Finds out, with evidence, whether later messages of each dead letter's stream have run since it died.
-pub async fn later_ran(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<BTreeMap<Uuid, (LaterRan, String)>> {
-    let found = replay_owners::find(tx, letters).await?;
-    let (details, _) = replay_facts::details(tx, &found, letters).await?;
-    let surroundings = replay_facts::surroundings(tx, &found, letters).await?;
-    let letters = found.candidates.iter().map(|candidate| candidate.letter.as_ref());
-    Ok(letters
-        .filter_map(|letter| {
-            let id = letter.dead_letter_id;
-            let table = replay_table(letter)?;
-            let later = surroundings.later_of(id, details.get(&id)?);
-            Some((id, ran(table, stream_of(letter).is_some(), &later)))
-        })
-        .collect())
 }
 
 /// Refuses a message id that has dead letters from several tables.
@@ -226,13 +193,8 @@ fn target(letter: &DeadLetter) -> Target {
         source_table: table_name(&letter.source_table),
         message_id: letter.source_id,
         dead_letter_id: Some(letter.dead_letter_id),
-        stream_id: stream_of(letter),
+        stream_id: letter.stream(),
     }
-}
-
-/// Old producers write the all-zero id to mean "no stream" (facts §6.17).
-pub(super) fn stream_of(letter: &DeadLetter) -> Option<Uuid> {
-    letter.stream_id.filter(|stream| !stream.is_nil())
 }
 
 /// The facts that were read from the database for all items.
@@ -246,10 +208,9 @@ struct Planner<'a> {
     /// An inbox row that was received after this time keeps its `received_at`.
     keeps_time_after: Instant,
     details: BTreeMap<Uuid, Details>,
-    surroundings: Surroundings,
+    order: StreamOrder,
     deaths: BTreeMap<Uuid, usize>,
     evidence: rerun::EvidenceById,
-    habits: BTreeMap<String, Habits>,
 }
 
 impl Planner<'_> {
@@ -264,21 +225,16 @@ impl Planner<'_> {
             .hint("try again"));
         };
         let table = replay_table(letter);
-        let stream_id = stream_of(letter);
-        let later = self.surroundings.later_of(id, &details);
         let target = target(letter);
-        let facts = Facts {
+        let mut facts = Facts {
             table,
-            // If its policy allows no attempts, the service would only hold the message again.
-            handed_over: self.service_takes_inbox
-                && table == Some(WorkTable::Inbox)
-                && policy(letter.failure_reason).max_attempts > 0,
-            stream_id,
-            habits: self.habits.get(&letter.message_type).cloned().unwrap_or_default(),
-            ran: match table {
-                Some(table) => ran(table, stream_id.is_some(), &later),
-                None => (LaterRan::Unknown, "its table is unknown".to_owned()),
-            },
+            handed_over: false,
+            stream_id: letter.stream(),
+            habits: self.order.habits(&letter.message_type),
+            ran: self
+                .order
+                .later_ran(id)
+                .unwrap_or_else(|| (LaterRan::Unknown, "its table is unknown".to_owned())),
             place: Place::Alone(self.alone(table, &details)),
             position: None,
             deaths: self.deaths.get(&id).copied().unwrap_or_default(),
@@ -287,16 +243,52 @@ impl Planner<'_> {
             evidence: self.evidence.get(&id).cloned().unwrap_or_default(),
             choice,
         };
-        let has_priority = table.is_some_and(|table| self.capabilities.column(table.wh_name(), "priority"));
-        let restoration = restoration(&facts, has_priority);
+
+        let has_column =
+            |name: &str| table.is_some_and(|table| self.capabilities.column(table.wh_name(), name));
+        let mut restoration = restoration(&facts, has_column);
+        if self.hands_over(&facts, &restoration) {
+            facts.handed_over = true;
+            restoration = Restoration::by_service();
+        }
+
+        let objections = objections(&facts, &restoration, self.rules);
         Ok(Planned {
             named,
             target: Some(target),
-            objections: objections(&facts, &restoration, self.rules),
+            objections,
             warnings: Vec::new(),
             effect: String::new(),
             facts: Some(Item { facts, restoration }),
         })
+    }
+
+    /// Whether to leave an inbox message to the service. `restoration` is what we could do ourselves.
+    fn hands_over(&self, facts: &Facts, restoration: &Restoration) -> bool {
+        let letter = &facts.choice.chosen.letter;
+        // If its policy allows no attempts, the service would only hold the message again.
+        let service_can = self.service_takes_inbox
+            && facts.table == Some(WorkTable::Inbox)
+            && policy(letter.failure_reason).max_attempts > 0;
+
+        // The service requeues at a time and in an order of its own, which would decide the versions of the events.
+        let we_must = self.order.is_contested(letter.dead_letter_id);
+        let we_can = restoration.truly_lost().next().is_none();
+        service_can && !(we_must && we_can)
+    }
+
+    /// Objects to the items that would overtake a dead letter, which depends on how the other items are requeued.
+    fn check_earlier_letters(&self, planned: &mut [Planned<Item>]) {
+        let route = |item: &Planned<Item>| {
+            let route = if item.facts.as_ref()?.facts.handed_over { Route::Recovery } else { Route::Replay };
+            Some((item.dead_letter_id()?, route))
+        };
+        let routes: Routes = planned.iter().filter_map(route).collect();
+
+        for item in planned.iter_mut().filter(|item| item.facts.is_some()) {
+            let objection = item.dead_letter_id().and_then(|id| self.order.earlier_letters(id, &routes));
+            item.objections.extend(objection);
+        }
     }
 
     /// Chooses the time of a row without neighbours.
@@ -321,7 +313,9 @@ impl Planner<'_> {
         let mut streams: BTreeMap<Uuid, Vec<(Uuid, usize)>> = BTreeMap::new();
         for (index, item) in planned.iter().enumerate() {
             let goes_in = item.objections.iter().all(|objection| {
-                objection.ask || objection.flag.is_some_and(|flag| overrides.contains(&flag))
+                objection.ask
+                    || objection.lapses_with.is_some()
+                    || objection.flag.is_some_and(|flag| overrides.contains(&flag))
             });
             if let (true, Some(known)) = (goes_in, &item.facts)
                 && known.facts.table == Some(WorkTable::Outbox)
@@ -347,9 +341,12 @@ impl Planner<'_> {
         }
         for item in planned {
             if let Some(known) = &item.facts {
-                let letter = known.facts.choice.chosen.letter.dead_letter_id;
-                if self.surroundings.later.get(&letter).is_some_and(|later| later.waits) {
+                let later = self.order.later(known.facts.choice.chosen.letter.dead_letter_id);
+                if later.waits {
                     item.objections.extend(overtaken(known.facts.place));
+                }
+                if let Some(events) = later.events {
+                    item.objections.extend(overtaken_in_inbox(events, known.facts.handed_over));
                 }
                 if item.objections.iter().all(|objection| objection.flag.is_some()) {
                     item.warnings.extend(warnings(&known.facts, &known.restoration, self.rules));
@@ -378,7 +375,7 @@ impl Planner<'_> {
             saved,
             // Without a before-image, guess the time from the event or the id. The neighbours limit the guess.
             original: saved.map(|saved| saved.at).or(details.event.map(|event| event.created_at)).or(made),
-            neighbours: self.surroundings.neighbours.get(&letter.dead_letter_id).copied().unwrap_or_default(),
+            neighbours: self.order.neighbours(letter.dead_letter_id),
         }
     }
 }
@@ -443,7 +440,8 @@ impl Item {
         let mut columns = serde_json::Map::new();
         for &name in &self.restoration.inferred {
             let value = match name {
-                "is_event" => json!(self.facts.habits.is_event),
+                "is_event" => json!(self.facts.evidence.is_event || self.facts.habits.is_event == Some(true)),
+                "flags" => json!(self.facts.habits.flags),
                 _ => continue,
             };
             columns.insert(name.to_owned(), value);

@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::options::Options;
-use super::plan::stream_of;
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::replay::choice::replay_table;
 use crate::domain::saga::Definition;
@@ -36,7 +35,7 @@ pub(super) async fn of(
 ) -> Result<BTreeMap<Uuid, MessageSagas>> {
     let letters = letters.filter(|letter| replay_table(letter) != Some(WorkTable::Perspective));
     let letters: BTreeMap<Uuid, Option<Uuid>> =
-        letters.map(|letter| (letter.dead_letter_id, stream_of(letter))).collect();
+        letters.map(|letter| (letter.dead_letter_id, letter.stream())).collect();
     let letters: Vec<(Uuid, Option<Uuid>)> = letters.into_iter().collect();
     closed_sagas::of_letters(tx, sought, &letters).await
 }

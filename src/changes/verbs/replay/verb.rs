@@ -1,20 +1,20 @@
 //! Applies a replay: locks the dead letters, puts their messages back, updates the dead letters, and wakes the workers.
 
-use std::cell::{Cell, RefCell};
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use uuid::Uuid;
 
 use super::options::Options;
-use super::plan::{Item, locate, plan, stream_of};
+use super::plan::{Item, locate, plan};
 use super::sagas;
 use crate::changes::verbs::disposition;
 use crate::changes::{HANDED_OVER, Locks, OnLocked, Subject, Verb, bulk, done, moved};
 use crate::domain::change::{Action, Outcome, Planned};
+use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::longest_wait;
 use crate::domain::replay::choice::{Choice, replay_table};
-use crate::domain::replay::facts::Habits;
 use crate::domain::saga::Definition;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
@@ -39,8 +39,6 @@ pub struct Replaying {
     /// Messages of closed sagas of these kinds are not replayed.
     sagas: Vec<Definition>,
     library_sagas: bool,
-    /// The usual column values of each message type, sampled once and reused by later chunks.
-    habits: RefCell<BTreeMap<String, Habits>>,
     /// The service's number of partitions, cached on first use.
     partitions: Cell<Option<i32>>,
 }
@@ -69,13 +67,7 @@ impl Replaying {
     pub fn new(options: Options, settings: &Settings) -> Result<Self> {
         let sagas = sagas::guarded(settings, &options)?;
         let sagas = sagas.iter().filter(|saga| saga.messages.is_some()).cloned().collect();
-        Ok(Self {
-            options,
-            sagas,
-            library_sagas: settings.library_sagas.value,
-            habits: RefCell::default(),
-            partitions: Cell::new(None),
-        })
+        Ok(Self { options, sagas, library_sagas: settings.library_sagas.value, partitions: Cell::new(None) })
     }
 }
 
@@ -114,13 +106,17 @@ impl Verb for Replaying {
     }
 
     fn members(&self, selected: Members) -> Members {
-        disposition::messages(selected, self.options.overrides.again)
+        let overrides = self.options.overrides;
+        selected
+            .one_per_message(overrides.again)
+            .without(NoOp::closed(overrides.override_disposition))
+            .without([NoOp::Requeued])
     }
 
     async fn plan(&self, tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<Vec<Planned<Item>>> {
         let may_be_unknown = self.options.overrides.include_closed_sagas;
         let sagas = Sought { configured: &self.sagas, library: self.library_sagas, may_be_unknown };
-        plan(tx, ids, &self.options, sagas, &self.habits).await
+        plan(tx, ids, &self.options, sagas).await
     }
 
     /// Warns how long the service may take to pick up the messages that are handed to it.
@@ -180,7 +176,7 @@ impl Verb for Replaying {
         let locked = dead_letters::lock(tx, &letters, ids.len() == 1).await?;
         let placed =
             choices().filter(|choice| replay_table(&choice.chosen.letter) == Some(WorkTable::Outbox));
-        let streams: Vec<Uuid> = placed.filter_map(|choice| stream_of(&choice.chosen.letter)).collect();
+        let streams: Vec<Uuid> = placed.filter_map(|choice| choice.chosen.letter.stream()).collect();
         replay::lock_streams(tx, &streams).await?;
         Ok(Locks::new(locked, found))
     }
@@ -205,7 +201,8 @@ impl Verb for Replaying {
             let (handed_over, members): (Vec<&Item>, Vec<&Item>) =
                 members.into_iter().partition(|item| item.facts.handed_over);
             if !handed_over.is_empty() {
-                let letters: Vec<Uuid> = handed_over.iter().map(|item| letter(item)).collect();
+                let letters: Vec<_> =
+                    handed_over.iter().map(|item| (letter(item), item.facts.stream_id)).collect();
                 recovery::hand_over(tx, &letters).await?;
                 self.follow_up(tx, table, &handed_over, &mut related).await?;
                 let everyone = Notified::Everyone(notify::everyone(tx, notify::DEAD_LETTER).await?);

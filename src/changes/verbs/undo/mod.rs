@@ -11,7 +11,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 pub use self::verb::Undoing;
-use super::rerun::RerunGuard;
+use super::rerun::{Earlier, RerunGuard};
 use crate::changes::work::cap;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
@@ -77,14 +77,14 @@ pub fn undoing(parameters: &Value) -> Result<Undoing> {
 impl Options {
     /// The default options for undoing an operation. `None` if its action cannot be undone.
     pub fn new(operation: Uuid, action: Action) -> Option<Self> {
-        let (method, rerun) = (UndoMethod::of(action)?, RerunGuard::default());
         Some(Self {
             operation,
             action,
-            method,
+            method: UndoMethod::of(action)?,
             reset_attempts: false,
             max_attempts: DEFAULT_MAX_ATTEMPTS,
-            rerun,
+            rerun: RerunGuard::default(),
+            earlier: Earlier::Check,
         })
     }
 }
@@ -230,4 +230,6 @@ pub struct Options {
     pub reset_attempts: bool,
     pub max_attempts: i32,
     pub rerun: RerunGuard,
+    /// Applies to the rows that return to a work table.
+    pub earlier: Earlier,
 }

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::{Options, UndoMethod};
+use crate::changes::verbs::rerun::Earlier;
 use crate::changes::verbs::{disposition, handover, rerun};
 use crate::changes::work::{cap, retention};
 use crate::changes::{side_effects, work};
@@ -137,7 +138,9 @@ async fn check_rerun(tx: &mut ReadTx<'_>, planned: &mut [Planned<Item>], options
         questions.extend([instances::ask(tx), ask_of_dead_letters(&ids)]);
         tx.foresee(questions).await;
     }
-    let evidence = rerun::check_dead_letters(tx, planned, route, letter).await?;
+    // Other undos only hand a dead letter back to the service, in the state in which the service had it.
+    let earlier = if route == Route::InPlace { options.earlier } else { Earlier::Ignore };
+    let evidence = rerun::check_dead_letters(tx, planned, route, earlier, letter).await?;
     object_to_second_run(tx, planned, &letters, &evidence, options.action).await?;
 
     let unparked = |item: &Item| {

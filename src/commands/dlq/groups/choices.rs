@@ -59,7 +59,7 @@ async fn judge(
 ) -> Result<(BTreeSet<Uuid>, BTreeSet<Uuid>)> {
     let letters: Vec<_> = ids.iter().map(|id| (service.to_owned(), *id)).collect();
     let outlooks = outlooks(&mut context.store, &context.settings, &letters).await?;
-    let replayable = outlooks.into_iter().filter(|(_, outlook)| outlook.replayable).map(|(id, _)| id);
+    let replayable = outlooks.into_iter().filter(|(_, outlook)| outlook.replayable_in_bulk).map(|(id, _)| id);
     let filter = MessageFilter { judge: judge_for(&[], &context.settings)?, ..MessageFilter::default() };
     let transient = async |tx: &mut ReadTx<'_>| {
         let found = dead_letters::named(tx, ids).await?.into_values().flat_map(|named| named.found);

@@ -57,9 +57,7 @@ impl ByError {
             Summary::from_iter([("groups".to_owned(), json!(all)), ("total".to_owned(), json!(total))]);
         fleet.emit(&KIND, &groups, summary)?;
         if groups.len() < all {
-            fleet
-                .console
-                .note(&format!("more groups not shown: {}; raise --limit to see them", all - groups.len()));
+            fleet.console.mention_more_groups(all - groups.len());
         }
         if let Some(signature) = groups.first().and_then(|group| group.largest().signature) {
             let typed = self.filter.typed(&["--signature"]);

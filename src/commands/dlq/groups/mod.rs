@@ -71,9 +71,7 @@ impl ByError {
             Summary::from_iter([("groups".to_owned(), json!(groups)), ("total".to_owned(), json!(total))]);
         let status = context.emit(&KIND, &rows, &summary)?;
         if shown < groups {
-            context
-                .console
-                .note(&format!("more groups not shown: {}; raise --limit to see them", groups - shown));
+            context.console.mention_more_groups(groups - shown);
         }
         if needs_decision > 0 && shown == groups {
             context.console.note(&match needs_decision == total && context.store.left_out().is_empty() {

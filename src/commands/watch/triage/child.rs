@@ -88,7 +88,7 @@ impl Finished {
         let title = acknowledged.map_or_else(|| name.to_owned(), |check| format!("acknowledge {check}"));
         let row = Row {
             text: format!("{title}: {result}"),
-            at: Some(operations.first().map_or(self.since, |one| one.started_at)),
+            at: Some(operations.first().map_or(self.since, |one| one.ran_at())),
             target: undoable.map_or(Target::Nothing, |one| Target::Change(one.operation_id)),
             details: Details::Text(
                 [format!("$ {}", shown(&self.words))].into_iter().chain(records).collect(),

@@ -150,7 +150,7 @@ impl Reader<'_> {
         let samples: Vec<_> = groups["data"].as_array().into_iter().flatten().filter_map(sample).collect();
         let found =
             outlooks(&mut self.context.store, &self.context.settings, &samples).await.unwrap_or_default();
-        samples.iter().any(|(_, id)| found.get(id).is_none_or(|outlook| outlook.replayable))
+        samples.iter().any(|(_, id)| found.get(id).is_none_or(|outlook| outlook.replayable_in_bulk))
     }
 
     async fn details(&mut self, details: &Details, width: usize) -> Result<Vec<String>> {

@@ -1,11 +1,58 @@
--- Lists operations by the time at which they began.
+-- Lists operations by the time at which they ran.
 -- $1 after this time  $2 and this operation  $3 limit  $4 services  $5 since  $6 until  $7 actor (LIKE)
 -- $8 actions  $9 id of an operation, message, dead letter or stream  $10 ticket (LIKE)  $11 states
 -- $12 newest first  $13 only, or all but, unattended runs that changed nothing (null: both)
 -- $14 let the actors take turns, so that a busy one doesn't use up the limit
+WITH selected AS NOT MATERIALIZED (
+    SELECT o.*
+    FROM dated_operations AS o
+    WHERE ($1::timestamptz IS NULL
+           OR CASE WHEN $12 THEN (o.ran_at, o.operation_id) < ($1, $2) ELSE (o.ran_at, o.operation_id) > ($1, $2) END)
+      AND ($4::text[] IS NULL OR o.service = ANY ($4))
+      AND ($6::timestamptz IS NULL OR o.ran_at <= $6)
+      AND ($7::text IS NULL OR o.actor LIKE $7 OR o.os_user LIKE $7 OR o.plan_digest IS NOT NULL AND (
+          SELECT true FROM plan_applications AS a
+          WHERE a.operation_id = o.operation_id AND (a.actor LIKE $7 OR a.os_user LIKE $7)
+          LIMIT 1
+      ))
+      AND ($8::text[] IS NULL OR o.action = ANY ($8) OR o.action = 'reconcile' AND o.parameters ->> 'repair' = ANY ($8))
+      AND ($9::uuid IS NULL OR o.operation_id = ANY (ARRAY(
+          SELECT $9
+          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.message_id = $9
+          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.dead_letter_id = $9
+          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.stream_id = $9
+          UNION SELECT e.operation_id FROM whizbang_operator.operations AS e WHERE e.action = 'edit' AND e.parameters ->> 'message_id' = $9::text
+          UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.named = $9::text AND i.message_id IS NULL
+          UNION SELECT l.operation_id FROM whizbang_operator.operations AS l WHERE l.action = 'look' AND l.selection -> 'ids' ? $9::text
+      )))
+      AND ($10::text IS NULL OR o.ticket LIKE $10)
+      AND ($11::text[] IS NULL OR o.state = ANY ($11))
+      AND ($13::boolean IS NULL OR $13 = (
+          o.state IN ('settled', 'refused') AND o.failed = 0 AND o.action <> 'look' AND CASE
+              -- The items of a runbook are its steps.
+              WHEN o.action = 'runbook' THEN o.operation_id NOT IN (
+                  SELECT c.parent_id FROM whizbang_operator.operations AS c WHERE c.parent_id IS NOT NULL AND c.done > 0)
+              ELSE o.done = 0 AND (o.parent_id IS NOT NULL OR o.matched = o.skipped AND '--yes' = ANY (o.argv) AND o.selection ? 'filter')
+          END))
+), candidates AS (
+    -- These ran when they started, so the index on that time finds the page.
+    (
+        SELECT * FROM selected AS o
+        WHERE o.plan_digest IS NULL AND ($5::timestamptz IS NULL OR o.started_at >= $5)
+        ORDER BY CASE WHEN $12 THEN o.started_at END DESC, CASE WHEN $12 THEN o.operation_id END DESC, o.started_at, o.operation_id
+        LIMIT CASE WHEN NOT $14::boolean THEN $3::bigint END
+    )
+    UNION ALL
+    -- A plan may also have been resumed in the period.
+    SELECT * FROM selected AS o
+    WHERE o.plan_digest IS NOT NULL AND ($5 IS NULL OR o.ran_at >= $5 OR (
+        SELECT true FROM plan_applications AS a WHERE a.operation_id = o.operation_id AND a.recorded_at >= $5 LIMIT 1
+    ))
+)
 SELECT o.operation_id, o.action, o.service, o.state, o.actor, o.os_user, o.host, o.database_role, o.reason, o.ticket,
        o.selection, o.parameters, o.argv, o.tool_version, o.era, o.started_at, o.settled_at,
        o.matched, o.done, o.skipped, o.failed, o.pending, o.error,
+       o.applied_at, o.applied_by, o.applied_by_role,
        -- An older schema of ours has no such column.
        (to_jsonb(o) ->> 'glass_broken_at')::timestamptz AS glass_broken_at,
        (SELECT sum(u.done)::bigint FROM whizbang_operator.operations AS u
@@ -13,32 +60,7 @@ SELECT o.operation_id, o.action, o.service, o.state, o.actor, o.os_user, o.host,
        -- A look has no items.
        coalesce((SELECT i.named FROM whizbang_operator.items AS i WHERE i.operation_id = o.operation_id ORDER BY i.ordinal LIMIT 1),
                 o.selection -> 'ids' ->> 0) AS first_item
-FROM whizbang_operator.operations AS o
-WHERE ($1::timestamptz IS NULL
-       OR CASE WHEN $12 THEN (o.started_at, o.operation_id) < ($1, $2) ELSE (o.started_at, o.operation_id) > ($1, $2) END)
-  AND ($4::text[] IS NULL OR o.service = ANY ($4))
-  AND ($5::timestamptz IS NULL OR o.started_at >= $5)
-  AND ($6::timestamptz IS NULL OR o.started_at <= $6)
-  AND ($7::text IS NULL OR o.actor LIKE $7 OR o.os_user LIKE $7)
-  AND ($8::text[] IS NULL OR o.action = ANY ($8) OR o.action = 'reconcile' AND o.parameters ->> 'repair' = ANY ($8))
-  AND ($9::uuid IS NULL OR o.operation_id = ANY (ARRAY(
-      SELECT $9
-      UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.message_id = $9
-      UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.dead_letter_id = $9
-      UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.stream_id = $9
-      UNION SELECT e.operation_id FROM whizbang_operator.operations AS e WHERE e.action = 'edit' AND e.parameters ->> 'message_id' = $9::text
-      UNION SELECT i.operation_id FROM whizbang_operator.items AS i WHERE i.named = $9::text AND i.message_id IS NULL
-      UNION SELECT l.operation_id FROM whizbang_operator.operations AS l WHERE l.action = 'look' AND l.selection -> 'ids' ? $9::text
-  )))
-  AND ($10::text IS NULL OR o.ticket LIKE $10)
-  AND ($11::text[] IS NULL OR o.state = ANY ($11))
-  AND ($13::boolean IS NULL OR $13 = (
-      o.state IN ('settled', 'refused') AND o.failed = 0 AND o.action <> 'look' AND CASE
-          -- The items of a runbook are its steps.
-          WHEN o.action = 'runbook' THEN o.operation_id NOT IN (
-              SELECT c.parent_id FROM whizbang_operator.operations AS c WHERE c.parent_id IS NOT NULL AND c.done > 0)
-          ELSE o.done = 0 AND (o.parent_id IS NOT NULL OR o.matched = o.skipped AND '--yes' = ANY (o.argv) AND o.selection ? 'filter')
-      END))
-ORDER BY CASE WHEN $14::boolean THEN row_number() OVER (PARTITION BY o.actor ORDER BY o.started_at DESC) END,
-         CASE WHEN $12 THEN o.started_at END DESC, CASE WHEN $12 THEN o.operation_id END DESC, o.started_at, o.operation_id
+FROM candidates AS o
+ORDER BY CASE WHEN $14 THEN row_number() OVER (PARTITION BY o.ran_by ORDER BY o.ran_at DESC) END,
+         CASE WHEN $12 THEN o.ran_at END DESC, CASE WHEN $12 THEN o.operation_id END DESC, o.ran_at, o.operation_id
 LIMIT $3

@@ -1,5 +1,5 @@
 -- Stores work rows and their followers as members. They are in reverse order, because followers stay blocked while the
--- head exists. Inbox rows block nothing, so they have no followers.
+-- head exists. In the inbox, only events that are not stored yet wait for each other.
 -- $1 operation  $2 the heads  $3 work tables (null: all)
 WITH outbox AS MATERIALIZED (
     SELECT w.message_id, w.stream_id, w.created_at FROM outbox_rows AS w
@@ -33,4 +33,10 @@ FROM (
     SELECT 'wh_inbox', w.stream_id, '', w.received_at, w.message_id, w.message_id
     FROM inbox_rows AS w
     WHERE w.message_id = ANY ($2) AND ($3::text[] IS NULL OR 'wh_inbox' = ANY ($3))
+    UNION
+    SELECT 'wh_inbox', w.stream_id, '', w.received_at, w.message_id, w.message_id
+    FROM inbox_states AS h
+    JOIN inbox_states AS w ON w.stream_id = h.stream_id AND (w.received_at, w.message_id) > (h.received_at, h.message_id)
+    WHERE h.message_id = ANY ($2) AND ($3::text[] IS NULL OR 'wh_inbox' = ANY ($3))
+      AND h.processed_at IS NULL AND h.is_unstored AND w.processed_at IS NULL AND w.is_unstored
 ) AS t

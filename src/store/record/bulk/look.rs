@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use sqlx::FromRow;
 
+use super::members::MatchingLetters;
 use super::{Claim, Member, Members, of_one_table};
 use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::signature::{ErrorSignature, normalized, signature};
@@ -14,8 +15,8 @@ use crate::store::postgres::read::ReadTx;
 use crate::store::postgres::statement::{Statement, statement};
 use crate::store::service::dead_letters::ERROR_TEXT;
 use crate::store::service::filters;
-use crate::store::service::fragments::{PASSING, on_work_rows};
-use crate::store::service::judged::{self, Admitted};
+use crate::store::service::fragments::{MATCHING, PASSING, on_work_rows};
+use crate::store::service::judged::Admitted;
 use crate::store::service::writes::dispositions;
 
 queries! {
@@ -36,13 +37,14 @@ queries! {
     MEMBERS_DEAD_LETTERS = [sql!("record/bulk/members_dead_letters.sql")], needs: ["wh_dead_letters"];
 
     // Like look_dead_letters.sql, for one work table.
-    LOOK_WORK_ROWS = on_work_rows("
+    LOOK_WORK_ROWS = on_work_rows(concat!("
         SELECT p.source_table, p.failure_reason, coalesce(p.message_type, p.perspective_name) AS message_type,
                count(*) AS count, min(p.created_at) AS oldest_at, max(p.created_at) AS newest_at
         FROM passing AS p
-        GROUP BY 1, 2, 3");
+        WHERE ", sql!("record/bulk/work_row_no_op.sql"), " IS NULL
+        GROUP BY 1, 2, 3"));
 
-    LOOK_DEAD_LETTERS = [PASSING, sql!("record/bulk/look_dead_letters.sql")], needs: ["wh_dead_letters"];
+    LOOK_DEAD_LETTERS = [PASSING, MATCHING, sql!("record/bulk/look_dead_letters.sql")], needs: ["wh_dead_letters"];
     PAGE = [sql!("record/bulk/page.sql")];
 }
 
@@ -168,15 +170,14 @@ struct MemberGroup {
 /// A read-only version of [`seen`] that counts what would be selected. Returns `None` if the members can only be
 /// counted after they are stored.
 pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<Kinds>> {
-    let (filter, sweep, finished): (&DeadLetterFilter, Option<&String>, bool) = match members {
-        // A message that were dead-lettered several times is counted several times.
-        Members::DeadLetters(filter) | Members::Messages(filter, _) => (filter, None, false),
-        Members::Swept(filter, generation) => (filter, Some(generation), false),
-        Members::Finished(filter) => (filter, None, true),
-        Members::WorkRows(filter) => {
-            let admitted = judged::work_rows(tx, filter).await?;
-            let sql = LOOK_WORK_ROWS;
-            return counted(tx, filters::work_rows(sql, filter, &admitted, tx.now())).await.map(Some);
+    let all_of = |filter: &DeadLetterFilter| MatchingLetters::new(filter.clone());
+    let (letters, sweep, finished) = match members {
+        Members::DeadLetters(letters) => (letters.as_ref().clone(), None, false),
+        Members::Swept(filter, generation) => (all_of(filter), Some(generation), false),
+        Members::Finished(filter) => (all_of(filter), None, true),
+        Members::WorkRows(rows) => {
+            let look = rows.bind(tx, LOOK_WORK_ROWS).await?;
+            return counted(tx, look).await.map(Some);
         }
         Members::Ids(_)
         | Members::Purged(_)
@@ -184,9 +185,9 @@ pub async fn kinds_of(tx: &mut ReadTx<'_>, members: &Members) -> Result<Option<K
         | Members::Tails(..)
         | Members::DoneBy { .. } => return Ok(None),
     };
-    tx.capabilities().require_dead_letters()?;
-    let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    let look = filters::dead_letters(LOOK_DEAD_LETTERS, filter, &admitted, filters::FilterContext::by(tx))
+    let look = letters
+        .bind(tx, LOOK_DEAD_LETTERS)
+        .await?
         .bind(sweep.cloned())
         .bind(dispositions::left_by_sweep(tx))
         .bind(finished);

@@ -6,6 +6,8 @@
 
 mod canary;
 mod look;
+mod members;
+mod no_ops;
 mod reserve;
 mod standing;
 mod warnings;
@@ -18,24 +20,23 @@ use uuid::Uuid;
 
 pub use self::canary::{canary, choose_canary, keep_judgement, waiting};
 pub use self::look::{Kinds, Span, kinds_of, page, seen, size};
+pub use self::members::Members;
+use self::members::bind_filter;
+pub use self::no_ops::count_no_ops;
 pub use self::reserve::reserved;
 pub use self::standing::{Operation, ResultGroup, operation, results, totals};
 pub use self::warnings::{statuses, warnings};
 use super::operations::{self, Totals};
 use super::repairs;
 use crate::domain::change::{Action, ItemResult, Outcome, Tally};
-use crate::domain::filter::{DeadLetterFilter, WorkFilter};
 use crate::domain::printed::command;
 use crate::domain::tables::WorkTable;
 use crate::error::{Error, ExitStatus, Result};
 use crate::store::postgres::change::{AuditedTx, Mode, Request};
-use crate::store::postgres::query::Query;
 use crate::store::postgres::read::{ReadTx, read};
 use crate::store::postgres::session::Store;
 use crate::store::postgres::statement::{Statement, statement};
-use crate::store::service::filters::{self, FilterContext};
-use crate::store::service::fragments::{PASSING, around_work_rows};
-use crate::store::service::judged;
+use crate::store::service::fragments::{MATCHING, PASSING, around_work_rows};
 use crate::store::service::writes::dispositions;
 
 queries! {
@@ -69,8 +70,7 @@ queries! {
         FROM whizbang_operator.items AS i
         WHERE i.operation_id = $2 AND i.result = 'done'"];
 
-    CHOOSE_DEAD_LETTERS = [PASSING, sql!("record/bulk/choose_dead_letters.sql")], needs: ["wh_dead_letters"];
-    CHOOSE_MESSAGES = [PASSING, sql!("record/bulk/choose_messages.sql")], needs: ["wh_dead_letters"];
+    CHOOSE_DEAD_LETTERS = [PASSING, MATCHING, sql!("record/bulk/choose_dead_letters.sql")], needs: ["wh_dead_letters"];
     CHOOSE_SWEPT = [PASSING, sql!("record/bulk/choose_swept.sql")], needs: ["wh_dead_letters"];
 
     // Like choose_dead_letters.sql, for dead letters that were given up or recovered. The filter's minimum age also applies
@@ -93,9 +93,10 @@ queries! {
         WHERE i.operation_id = $2 AND i.result = 'done' AND i.dead_letter_id IS NOT NULL"];
 
     // The rows of one work table that the enclosing statement stores as members.
-    WORK_ROW_KEYS = around_work_rows(sql!("record/bulk/choose_work_rows.sql"), "
+    WORK_ROW_KEYS = around_work_rows(sql!("record/bulk/choose_work_rows.sql"), concat!("
         SELECT p.source_table, p.message_id, p.stream_id, p.created_at
-        FROM passing AS p", ") AS c");
+        FROM passing AS p
+        WHERE ", sql!("record/bulk/work_row_no_op.sql"), " IS NULL"), ") AS c");
 
     // $1 operation  $2 ids
     DROP_AMONG = ["
@@ -163,35 +164,6 @@ queries! {
 
 /// The number of ids sent per statement. There may be a million, and memory is bounded.
 const PORTION: usize = 20_000;
-
-/// How the members of an operation are selected.
-#[derive(Clone, Debug)]
-pub enum Members {
-    /// The dead letters that pass a filter.
-    DeadLetters(Box<DeadLetterFilter>),
-    /// One matching dead letter per message. The flag includes messages that were already recovered.
-    Messages(Box<DeadLetterFilter>, bool),
-    /// The matching dead letters that the service's sweep for this generation would take.
-    Swept(Box<DeadLetterFilter>, String),
-    /// The matching dead letters that were recovered or given up.
-    Finished(Box<DeadLetterFilter>),
-    /// The dead letters that an operation purged.
-    Purged(Uuid),
-    /// The unprocessed work rows that pass a filter.
-    WorkRows(Box<WorkFilter>),
-    /// The rows that quarantines of a stream have parked.
-    Quarantined(Uuid),
-    /// Work rows, in one table or any, and their followers.
-    Tails(Vec<Uuid>, Option<WorkTable>),
-    /// Explicit ids, each judged when its turn comes.
-    Ids(Vec<Uuid>),
-    /// The items that another operation changed.
-    DoneBy {
-        operation: Uuid,
-        /// Whether its items are named by their message rather than by their dead letter.
-        by_message: bool,
-    },
-}
 
 /// A planned operation.
 #[derive(Clone, Debug, FromRow)]
@@ -371,34 +343,16 @@ async fn selection(
         Members::DoneBy { operation: undone, by_message } => {
             statement(CHOOSE_DONE).bind(operation).bind(*undone).bind(*by_message)
         }
-        Members::DeadLetters(filter) => passing(tx, CHOOSE_DEAD_LETTERS, filter, operation).await?,
-        Members::Messages(filter, came_back) => {
-            let holds_older = tx.capabilities().recovery().follows_message;
-            passing(tx, CHOOSE_MESSAGES, filter, operation).await?.bind(*came_back).bind(holds_older)
-        }
+        Members::DeadLetters(letters) => letters.bind(tx, CHOOSE_DEAD_LETTERS).await?.bind(operation),
         Members::Swept(filter, generation) => {
             let left_alone = dispositions::left_by_sweep(tx);
-            passing(tx, CHOOSE_SWEPT, filter, operation).await?.bind(generation.clone()).bind(left_alone)
+            let choose = bind_filter(tx, CHOOSE_SWEPT, filter).await?;
+            choose.bind(operation).bind(generation.clone()).bind(left_alone)
         }
-        Members::Finished(filter) => passing(tx, CHOOSE_FINISHED, filter, operation).await?,
+        Members::Finished(filter) => bind_filter(tx, CHOOSE_FINISHED, filter).await?.bind(operation),
         Members::Purged(purge) => statement(CHOOSE_PURGED).bind(operation).bind(*purge),
-        Members::WorkRows(filter) => {
-            let admitted = judged::work_rows(tx, filter).await?;
-            filters::work_rows(WORK_ROW_KEYS, filter, &admitted, tx.now()).bind(operation).bind(last_first)
-        }
+        Members::WorkRows(rows) => rows.bind(tx, WORK_ROW_KEYS).await?.bind(operation).bind(last_first),
     })
-}
-
-/// Binds `filter` and the operation to a statement that selects dead letters.
-async fn passing(
-    tx: &mut ReadTx<'_>,
-    choose: Query,
-    filter: &DeadLetterFilter,
-    operation: Uuid,
-) -> Result<Statement> {
-    tx.capabilities().require_dead_letters()?;
-    let (admitted, _) = judged::dead_letters(tx, filter, false).await?;
-    Ok(filters::dead_letters(choose, filter, &admitted, FilterContext::by(tx)).bind(operation))
 }
 
 /// Removes all members so that this transaction can process them. Each claim covers one work table.

@@ -6,6 +6,7 @@ use uuid::Uuid;
 
 use super::super::operations::Totals;
 use crate::domain::change::{Action, Tally};
+use crate::domain::example::Example;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
 use crate::store::postgres::read::ReadTx;
@@ -38,6 +39,14 @@ pub struct ResultGroup {
     pub count: i64,
     /// The message of the first item.
     pub message: Option<String>,
+    /// Whether all items are known to have that message.
+    pub is_shared: bool,
+}
+
+impl ResultGroup {
+    pub fn example(&self) -> Option<Example> {
+        Some(Example { text: self.message.clone()?, is_shared: self.is_shared })
+    }
 }
 
 /// Counts an operation's items by result.
@@ -65,6 +74,9 @@ pub struct Operation {
     pub parameters: Value,
     /// When it was planned.
     pub started_at: Instant,
+    /// When and by whom it was first applied. Until then, these are about its planning.
+    pub ran_at: Instant,
+    pub ran_by: String,
     /// How many items the plan looked at, and how many of these it found ready.
     judged: Option<i64>,
     ready: Option<i64>,

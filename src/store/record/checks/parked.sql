@@ -7,7 +7,7 @@ WITH parked AS (
     JOIN whizbang_operator.items AS i ON i.operation_id = o.operation_id
     WHERE o.service = $1 AND o.action = 'park' AND i.result = 'done'
       AND (i.after ->> 'scheduled_for')::timestamptz > now()
-    ORDER BY i.source_table, i.message_id, o.started_at DESC
+    ORDER BY i.source_table, i.message_id, o.settled_at DESC NULLS FIRST
 ), still AS (
     SELECT p.operation_id FROM parked AS p JOIN outbox_rows AS w ON w.message_id = p.message_id
     WHERE p.source_table = 'outbox' AND w.scheduled_for = p.until AND w.processed_at IS NULL
@@ -18,8 +18,8 @@ WITH parked AS (
     SELECT p.operation_id FROM parked AS p JOIN perspective_rows AS w ON w.event_work_id = p.message_id
     WHERE p.source_table = 'perspective' AND w.scheduled_for = p.until AND w.processed_at IS NULL
 )
-SELECT o.operation_id, o.actor, o.reason, o.started_at, count(*) AS count
-FROM still JOIN whizbang_operator.operations AS o USING (operation_id)
-GROUP BY o.operation_id
-ORDER BY o.started_at DESC
+SELECT o.operation_id, o.ran_by AS actor, o.reason, o.ran_at AS started_at, counted.count
+FROM (SELECT still.operation_id, count(*) AS count FROM still GROUP BY still.operation_id) AS counted
+JOIN dated_operations AS o ON o.operation_id = counted.operation_id
+ORDER BY o.ran_at DESC
 LIMIT $2

@@ -18,7 +18,11 @@ FROM (
                 WHEN 'age' THEN width_bucket(d.dead_lettered_at, $21::timestamptz[])
             END AS number,
             CASE $20
-                WHEN 'type' THEN d.message_type
+                WHEN 'type' THEN CASE
+                    WHEN d.message_type COLLATE "default" LIKE '%MessageEnvelope`1[[%'
+                    THEN (SELECT s.sent_type FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
+                    ELSE d.message_type COLLATE "default"
+                END
                 WHEN 'generation' THEN d.generation
                 WHEN 'stream' THEN d.stream_id::text
                 WHEN 'error' THEN left(d.error_text, $23)

@@ -5,7 +5,8 @@
 SELECT row.*
 FROM (SELECT NULL::text AS stack_id) AS absent
 CROSS JOIN LATERAL (
-    SELECT d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
+    SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
+           d.destination, d.perspective_name,
            d.failure_reason, left(d.error_text, $2) AS error_text, d.attempts_when_dlq AS attempts,
            d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
            d.recovered_at, d.generation, d.operator_disposition AS disposition, d.error_fingerprint::text,
@@ -15,10 +16,10 @@ CROSS JOIN LATERAL (
            CASE WHEN concat(d.metadata, d.envelope -> 'metadata') ILIKE '%scheduleid%'
                THEN jsonb_build_array(d.metadata, d.envelope -> 'metadata') END AS schedule,
            pg_column_size(d.envelope)::bigint AS body_bytes, stack_id::text
-    FROM wh_dead_letters AS d
+    FROM dead_letters_as_sent AS d
     WHERE d.dead_letter_id = ANY ($1)
        OR (d.source_id = ANY (
             $1::uuid[] || ARRAY(SELECT named.source_id FROM wh_dead_letters AS named WHERE named.dead_letter_id = ANY ($1))
         ) AND d.source_table = ANY ('{wh_outbox,wh_inbox,wh_perspective_events,broker}'))
 ) AS row
-ORDER BY row.dead_letter_id DESC
+ORDER BY row.dead_lettered_at DESC, row.dead_letter_id DESC

@@ -12,10 +12,24 @@ WITH passing AS NOT MATERIALIZED (
     SELECT d.*
     FROM dead_letters_part AS d
     WHERE ($1::int[] IS NULL OR d.failure_reason = ANY ($1))
-      AND ($2::text[] IS NULL OR d.message_type COLLATE "default" LIKE ANY ($2))
+      -- A type matches in full, without its assembly, or by its last part.
+      AND ($2::text[] IS NULL OR d.message_type COLLATE "default" LIKE ANY ($2) OR (
+          SELECT sent.type LIKE ANY ($2) OR split_part(sent.type, ',', 1) LIKE ANY ($2)
+                 OR split_part(translate(split_part(sent.type, ',', 1), '+', '.'), '.', -1) LIKE ANY ($2)
+          FROM (
+              SELECT CASE
+                  WHEN d.message_type COLLATE "default" LIKE '%MessageEnvelope`1[[%'
+                  THEN (SELECT s.sent_type FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id)
+                  ELSE d.message_type
+              END COLLATE "default"
+              OFFSET 0
+          ) AS sent (type)
+      ))
       AND ($3::text[] IS NULL OR d.destination COLLATE "default" LIKE ANY ($3))
       AND ($4::text[] IS NULL OR d.perspective_name COLLATE "default" LIKE ANY ($4))
-      AND ($5::uuid[] IS NULL OR d.stream_id = ANY ($5))
+      AND ($5::uuid[] IS NULL OR d.stream_id = ANY ($5)
+          OR d.stream_id IS NULL AND d.source_table IN ('wh_inbox', 'broker')
+             AND (SELECT s.sent_stream_id FROM dead_letters_as_sent AS s WHERE s.dead_letter_id = d.dead_letter_id) = ANY ($5))
       AND ($6::text[] IS NULL OR d.error_text COLLATE "default" LIKE ANY ($6))
       AND ($7::text[] IS NULL OR d.error_text COLLATE "default" ~ ANY ($7))
       AND ($8::int IS NULL OR d.attempts_when_dlq >= $8)

@@ -1,4 +1,4 @@
--- The next batch of dead letters to search, newest first. Those of projections include their events. This CTE is
+-- The next batch of dead letters to search, by descending id. Those of projections include their events. This CTE is
 -- prepended to having.sql and planned with it.
 -- $1 before this id  $2 limit  $3 the first word as a regular expression  $4 the same, JSON-escaped  $5 parts of all words (LIKE)
 WITH next AS NOT MATERIALIZED (

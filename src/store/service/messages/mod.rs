@@ -162,7 +162,7 @@ async fn dead_letters(tx: &mut ReadTx<'_>, trace: &mut MessageTrace, ids: &[Uuid
 fn add_dead_letters(trace: &mut MessageTrace, found: Vec<Decoded<Incarnation>>) -> Vec<Uuid> {
     let (rows, odd) = Decoded::split(found);
     trace.dead.extend(rows);
-    trace.dead.sort_by_key(|row| std::cmp::Reverse(row.letter.dead_letter_id));
+    trace.dead.sort_by_key(|row| std::cmp::Reverse(row.letter.chronological_key()));
     trace
         .unread_dead
         .extend(odd.iter().map(|odd| format!("dead letter {} could not be read: {}", odd.id, odd.why)));

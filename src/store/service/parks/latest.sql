@@ -2,13 +2,13 @@
 -- schedule, or moves the row away or back, ends an earlier park. Undone operations are ignored. Broker dead letters
 -- return to the inbox.
 -- $1 message ids  $2 service
-SELECT latest.message_id, latest.source_table, latest.operation_id, latest.actor, latest.reason, latest.started_at,
+SELECT latest.message_id, latest.source_table, latest.operation_id, park.ran_by AS actor, park.reason, park.ran_at AS started_at,
     (latest.before ->> 'scheduled_for')::timestamptz AS scheduled_before,
     (latest.before ->> 'attempts')::int AS attempts_before,
     (latest.after ->> 'scheduled_for')::timestamptz AS parked_for
 FROM (
     SELECT DISTINCT ON (i.message_id, place.source_table)
-        i.message_id, place.source_table, o.operation_id, o.action, o.actor, o.reason, o.started_at, i.before, i.after
+        i.message_id, place.source_table, o.operation_id, o.action, i.before, i.after
     FROM whizbang_operator.items AS i
     JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
     CROSS JOIN LATERAL (
@@ -26,4 +26,5 @@ FROM (
     -- Operations may finish in a different order than they were planned.
     ORDER BY i.message_id, place.source_table, o.settled_at DESC NULLS FIRST, o.operation_id DESC
 ) AS latest
+JOIN dated_operations AS park ON park.operation_id = latest.operation_id
 WHERE latest.action = 'park'

@@ -1,7 +1,7 @@
 -- Which of these dead letters are of a type, or a perspective, that this service has registered.
 -- $1 dead letters
 SELECT d.dead_letter_id AS id
-FROM wh_dead_letters AS d
+FROM dead_letters_as_sent AS d
 WHERE d.dead_letter_id = ANY ($1)
   AND EXISTS (
       SELECT FROM wh_message_associations AS a
@@ -11,7 +11,7 @@ WHERE d.dead_letter_id = ANY ($1)
               SELECT i.service_name FROM wh_service_instances AS i
           )
         AND (
-            a.message_type = d.message_type
+            a.message_type = d.sent_type
             OR (a.association_type = 'perspective' AND a.target_name = d.perspective_name)
         )
   )

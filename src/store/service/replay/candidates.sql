@@ -2,7 +2,8 @@
 -- scan the table for a few thousand ids. Without one, the scan is unavoidable. Error texts are large and rarely needed,
 -- so error_texts.sql reads them separately.
 -- $2 there is an index on the source
-SELECT d.dead_letter_id, d.source_table, d.source_id, d.stream_id, d.message_type, d.destination, d.perspective_name,
+SELECT d.dead_letter_id, d.source_table, d.source_id, coalesce(d.sent_stream_id, d.stream_id) AS stream_id, d.sent_type AS message_type,
+       d.destination, d.perspective_name,
        d.failure_reason, NULL::text AS error_text, d.attempts_when_dlq AS attempts,
        d.dead_lettered_at, d.dead_lettered_by, d.recovery_status, d.recovery_attempts, d.next_recovery_at,
        d.recovered_at, d.generation, d.operator_disposition AS disposition, d.error_fingerprint::text
@@ -10,12 +11,12 @@ FROM (
     SELECT d.*
     FROM asked
     CROSS JOIN LATERAL (
-        SELECT * FROM wh_dead_letters AS d WHERE d.source_table = asked.source_table AND d.source_id = asked.source_id OFFSET 0
+        SELECT * FROM dead_letters_as_sent AS d WHERE d.source_table = asked.source_table AND d.source_id = asked.source_id OFFSET 0
     ) AS d
     WHERE $2
     UNION ALL
     SELECT d.*
     FROM asked
-    JOIN wh_dead_letters AS d ON d.source_table = asked.source_table AND d.source_id = asked.source_id
+    JOIN dead_letters_as_sent AS d ON d.source_table = asked.source_table AND d.source_id = asked.source_id
     WHERE NOT $2
 ) AS d

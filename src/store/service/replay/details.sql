@@ -23,9 +23,9 @@ SELECT
         ELSE '{}'
     END AS schedule,
     CASE
-        WHEN length(d.message_type) > 500 AND d.source_table <> 'wh_perspective_events' THEN 'message_type'
+        WHEN length(d.sent_type) > 500 AND d.source_table <> 'wh_perspective_events' THEN 'message_type'
         -- The envelope type is the message type plus 64 characters (replayed.sql).
-        WHEN length(d.message_type) > 500 - 64 AND d.source_table = 'wh_outbox' AND image.before IS NULL THEN 'envelope_type'
+        WHEN length(d.sent_type) > 500 - 64 AND d.source_table = 'wh_outbox' AND image.before IS NULL THEN 'envelope_type'
         WHEN length(d.destination) > 500 AND d.source_table = 'wh_outbox' THEN 'destination'
         WHEN length(d.perspective_name) > 200 AND d.source_table = 'wh_perspective_events' THEN 'perspective_name'
     END AS too_long,
@@ -35,6 +35,13 @@ SELECT
         WHEN d.source_table IN ('wh_inbox', 'broker') THEN (SELECT w.message_id FROM inbox_rows AS w WHERE w.message_id = d.source_id)
         ELSE (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = d.source_id)
     END IS NOT NULL AS present,
+    d.source_table IN ('wh_inbox', 'broker') AND (
+        SELECT true FROM inbox_states AS w WHERE w.message_id = d.source_id AND w.processed_at IS NOT NULL AND w.is_unstored
+    ) IS NOT NULL AS refused_row_remains,
+    -- The service's recovery used to make up most columns of a row (facts §1.9).
+    coalesce(
+        image.before ->> 'envelope_type' = 'recovered' OR image.before ->> 'handler_name' IN ('recovered', 'broker-recovered'), false
+    ) AS before_is_made_up,
     (
         SELECT w.event_work_id FROM perspective_rows AS w
         WHERE d.source_table = 'wh_perspective_events'
@@ -54,7 +61,10 @@ SELECT
     event.created_at AS event_created_at,
     seen.observation_count,
     -- Since October 2026 a dead letter keeps more than the body (facts §1.9).
-    CASE jsonb_typeof(d.envelope -> 'is_event') WHEN 'boolean' THEN (d.envelope ->> 'is_event')::boolean END AS saved_is_event,
+    CASE
+        WHEN jsonb_typeof(d.envelope -> 'is_event') = 'boolean' AND d.envelope ->> 'envelope_type' IS DISTINCT FROM 'recovered'
+        THEN (d.envelope ->> 'is_event')::boolean
+    END AS saved_is_event,
     coalesce(jsonb_typeof(d.envelope #> '{event_data,h}') = 'array', false) AS has_hops,
     (d.last_recovery_at IS NOT NULL OR d.recovery_status = 1) AS tried,
     CASE WHEN d.recovery_status = 2 AND d.operator_disposition = 2 THEN coalesce(d.operator_notes, '') END AS held_notes,
@@ -69,22 +79,27 @@ SELECT
     END AS cursor,
     (
         SELECT true FROM jsonb_array_elements_text(image.followers) AS follower (id)
-        WHERE coalesce(
-            (
-                SELECT true FROM outbox_rows AS w
-                WHERE w.message_id = follower.id::uuid AND w.processed_at IS NULL AND w.published_at IS NULL
-            ),
-            (
-                SELECT true FROM wh_dead_letters AS dead
-                WHERE dead.stream_id = d.stream_id AND dead.source_table = 'wh_outbox' AND dead.source_id = follower.id::uuid
-                  AND dead.recovered_at IS NULL
-                LIMIT 1
-            )
-        ) IS NULL
+        WHERE CASE d.source_table
+            -- An outbox message has run if it neither waits nor is dead.
+            WHEN 'wh_outbox' THEN coalesce(
+                (
+                    SELECT true FROM outbox_rows AS w
+                    WHERE w.message_id = follower.id::uuid AND w.processed_at IS NULL AND w.published_at IS NULL
+                ),
+                (
+                    SELECT true FROM wh_dead_letters AS dead
+                    WHERE dead.stream_id = d.stream_id AND dead.source_table = 'wh_outbox' AND dead.source_id = follower.id::uuid
+                      AND dead.recovered_at IS NULL
+                    LIMIT 1
+                )
+            ) IS NULL
+            -- An inbox event has taken its place in the stream once it is stored.
+            ELSE (SELECT true FROM event_rows AS e WHERE e.event_id = follower.id::uuid)
+        END
         LIMIT 1
     ) IS NOT NULL AS follower_ran
 FROM unnest($1::uuid[], $2::uuid[], $3::int[], $4::uuid[]) AS asked (dead_letter_id, operation_id, ordinal, event_id)
-CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = asked.dead_letter_id OFFSET 0) AS d
+CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = asked.dead_letter_id OFFSET 0) AS d
 CROSS JOIN LATERAL (
     SELECT coalesce(jsonb_typeof(d.envelope) = 'object' AND d.envelope ? 'event_data', false) AS there,
            jsonb_typeof(d.envelope -> 'event_data') AS kind

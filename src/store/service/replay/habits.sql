@@ -1,19 +1,23 @@
--- Checks whether inbox messages of these types are events. Types are not indexed, so it samples the newest rows and
--- events. Rows put back by the service's own recovery are left out, because they have lost `is_event` (facts §6.1).
+-- Checks whether inbox messages of these types are events, and which flags they have if all agree. Types are not
+-- indexed, so it samples the newest rows and events. Messages are left out if the service's own recovery made up these
+-- columns (facts §6.1), or if one of our replays had to do without them.
 -- $1 message types  $2 size of each sample
 WITH sample AS (
     (
-        SELECT w.message_type::text AS message_type, w.is_event, w.message_id
+        SELECT w.message_type::text AS message_type, w.is_event, w.flags, w.message_id
         FROM (SELECT * FROM inbox_rows AS w ORDER BY message_id DESC LIMIT $2) AS w
         WHERE w.message_type = ANY ($1) AND w.handler_name NOT IN ('recovered', 'broker-recovered')
     )
     UNION ALL
     (
-        SELECT e.event_type::text, true, e.event_id
-        FROM (SELECT * FROM wh_event_store ORDER BY event_id DESC LIMIT $2) AS e
+        SELECT e.event_type::text, true, e.flags, e.event_id
+        FROM (SELECT * FROM event_rows AS e ORDER BY event_id DESC LIMIT $2) AS e
         WHERE e.event_type = ANY ($1)
     )
 )
-SELECT s.message_type, (array_agg(s.is_event ORDER BY s.message_id DESC))[1] AS is_event
-FROM sample AS s
+SELECT s.message_type, (array_agg(s.is_event ORDER BY s.message_id DESC))[1] AS is_event,
+       CASE WHEN min(s.flags) = max(s.flags) THEN min(s.flags) END AS flags
+FROM (SELECT s.*, row_number() OVER (PARTITION BY s.message_type ORDER BY s.message_id DESC) AS age FROM sample AS s) AS s
+WHERE s.age <= 200
+  AND (SELECT true FROM recorded_items AS i WHERE i.message_id = s.message_id AND i.after -> 'lost' ? 'flags' LIMIT 1) IS NULL
 GROUP BY s.message_type

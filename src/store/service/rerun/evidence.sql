@@ -1,7 +1,7 @@
 -- Reads what the service knows about each message and its stream (facts §1.17, §1.18, §1.20). Scalar subqueries and
 -- OFFSET keep the planner from scanning whole tables for a few thousand messages.
 SELECT
-    m.dead_letter_id AS id, m.source_table, m.failure_reason, known.is_event, event.event_id IS NOT NULL AS is_stored,
+    m.dead_letter_id AS id, m.source_table, m.stream_id, m.failure_reason, known.is_event, event.event_id IS NOT NULL AS is_stored,
     CASE WHEN kind.is_item AND event.event_id IS NOT NULL THEN (
         SELECT e.event_data IS NULL FROM events AS e WHERE e.event_id = event.event_id
     ) ELSE false END AS body_gone,
@@ -42,7 +42,7 @@ LEFT JOIN LATERAL (
     OFFSET 0
 ) AS event ON true
 CROSS JOIN LATERAL (
-    SELECT event.event_id IS NOT NULL OR coalesce(m.failure_reason IN (25, 26, 27) OR m.envelope -> 'is_event' = 'true', false) AS is_event,
+    SELECT event.event_id IS NOT NULL OR coalesce(m.failure_reason IN (22, 25, 26, 27) OR m.envelope -> 'is_event' = 'true', false) AS is_event,
            coalesce(event.supersede_key, m.metadata ->> 'sk', m.envelope #>> '{metadata,sk}') AS key
     OFFSET 0
 ) AS known

@@ -30,6 +30,7 @@ queries! {
     BLOCKED_INBOX = [sql!("service/streams/blocked_inbox.sql")];
     BLOCKED_PERSPECTIVE = [sql!("service/streams/blocked_perspective.sql")];
     OUTBOX_FOLLOWERS = [sql!("service/streams/outbox_followers.sql")];
+    INBOX_FOLLOWERS = [sql!("service/streams/inbox_followers.sql")];
     PERSPECTIVE_FOLLOWERS = [sql!("service/streams/perspective_followers.sql")];
 }
 
@@ -312,7 +313,7 @@ impl Search<'_> {
                 let find = find.bind(streamless_claim_limit.is_some());
                 let find =
                     find.bind(streamless_claim_limit.flatten().and_then(|rank| i32::try_from(rank).ok()));
-                find.bind(self.around.claiming()).bind(!self.around.split_inbox)
+                find.bind(self.around.claiming()).bind(!self.around.split_inbox).bind(self.filter.stalled)
             }
             WorkTable::Perspective => find
                 .bind(self.filter.stalled)
@@ -330,7 +331,7 @@ async fn complete(tx: &mut ReadTx<'_>, places: Vec<Place>, count_outbox: bool) -
     let table = rows::only_table(places.iter().map(|place| place.table.as_str()));
     if !ids.is_empty() {
         let mut asked = Vec::from(rows::ask_surrounded(tx, &ids, table));
-        let followed = FOLLOWED.into_iter().filter(|table| count_outbox || *table != WorkTable::Outbox);
+        let followed = WorkTable::ALL.into_iter().filter(|table| count_outbox || *table != WorkTable::Outbox);
         asked.extend(followed.filter_map(|table| ask_followers(table, &places)));
         tx.foresee(asked).await;
     }
@@ -350,16 +351,14 @@ struct Followers {
     oldest_follower_at: Option<Instant>,
 }
 
-/// The tables in which a message keeps others waiting.
-const FOLLOWED: [WorkTable; 2] = [WorkTable::Outbox, WorkTable::Perspective];
-
 /// Asks for the rows behind a table's heads. Returns `None` if no head there has a stream.
 fn ask_followers<'p>(table: WorkTable, places: impl IntoIterator<Item = &'p Place>) -> Option<Statement> {
     let heads = places.into_iter().filter(|place| place.table == table.wh_name() && !place.stream.is_nil());
     let heads: Vec<Uuid> = heads.map(|place| place.head).collect();
     let sql = match table {
         WorkTable::Outbox => OUTBOX_FOLLOWERS,
-        _ => PERSPECTIVE_FOLLOWERS,
+        WorkTable::Inbox => INBOX_FOLLOWERS,
+        WorkTable::Perspective => PERSPECTIVE_FOLLOWERS,
     };
     (!heads.is_empty()).then(|| statement(sql).bind(&heads))
 }
@@ -372,7 +371,7 @@ async fn count_followers(
     around: &Circumstances,
 ) -> Result<()> {
     const DOING: &str = "count the followers";
-    for table in FOLLOWED {
+    for table in WorkTable::ALL {
         let blocking =
             |lane: &Blocked| lane.row().is_some_and(|row| row.table == table && blocks(row, around));
         if !lanes.iter().any(blocking) || (table == WorkTable::Outbox && !count_outbox) {

@@ -1,4 +1,4 @@
--- The inbox rows of a stream that wait for a later time. None of them blocks (facts §4). Before the inbox was split,
+-- The inbox rows of a stream that wait for a later time. Before the inbox was split, none of them blocks (facts §4), and
 -- an index finds only these rows of a stream, so this answers at once where inbox_lane.sql would have to scan.
 -- $1 stream  $2 maximum ids
 SELECT

@@ -17,7 +17,7 @@ FROM (
         w.status, w.attempts, NULL::int AS failures,
         left(w.error, 4000) AS error, w.failure_reason,
         w.instance_id, w.lease_expiry, w.scheduled_for, w.received_at AS created_at, w.processed_at,
-        w.partition_number, NULL::text AS coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, w.state_missing, NULL::timestamptz AS claimed_at
+        w.partition_number, NULL::text AS coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, w.state_missing, w.is_unstored, NULL::timestamptz AS claimed_at
     FROM inbox_rows AS w
     WHERE w.message_id = ANY ($1)
 ) AS row

@@ -1,13 +1,18 @@
--- The inbox rows of streams in order; nothing blocks them (facts §4).
+-- The inbox rows of streams in order. Only unstored events wait for each other (facts §4).
 -- $1 streams  $2 ids to show (null: all)  $3 limit  $4.. after: $4 stream  $5 place  $6 perspective  $7 time  $8 id
 -- $9 dead letter  $10 inclusive
 SELECT placed.stream_id, 2 AS place, '' AS perspective, placed.at, placed.tie, placed.message_id,
-       '00000000-0000-0000-0000-000000000000'::uuid AS dead_letter_id, placed.position, 0::bigint AS before
+       '00000000-0000-0000-0000-000000000000'::uuid AS dead_letter_id, placed.position, placed.before
 FROM (
     SELECT item.*,
-           CASE WHEN open THEN count(*) FILTER (WHERE open) OVER (PARTITION BY stream_id ORDER BY at, tie) END AS position
+           CASE WHEN open THEN count(*) FILTER (WHERE open) OVER (PARTITION BY stream_id ORDER BY at, tie) END AS position,
+           CASE WHEN in_line THEN count(*) FILTER (WHERE in_line AND blocks) OVER (
+               PARTITION BY stream_id ORDER BY at, tie ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING
+           ) ELSE 0 END AS before
     FROM (
-        SELECT w.stream_id, w.received_at AS at, w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open
+        SELECT w.stream_id, w.received_at AS at, w.message_id AS tie, w.message_id, w.processed_at IS NULL AS open,
+               w.processed_at IS NULL AND w.is_unstored AS in_line,
+               w.scheduled_for > now() OR w.instance_id IS NOT NULL AND w.lease_expiry IS NULL AS blocks
         FROM inbox_rows AS w
         WHERE w.stream_id = ANY ($1)
     ) AS item

@@ -5,7 +5,7 @@ SELECT
     NULL::text AS handler_name, NULL::text AS perspective_name, NULL::uuid AS event_id,
     w.status, w.attempts, NULL::int AS failures, left(w.error, 4000) AS error, w.failure_reason,
     w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
-    w.coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, false AS state_missing
+    w.coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, false AS state_missing, false AS is_unstored
 FROM outbox_rows AS w
 WHERE w.message_id = ANY ($1)
 UNION ALL
@@ -15,7 +15,7 @@ SELECT
     w.status, w.attempts, NULL::int AS failures,
     left(w.error, 4000) AS error, w.failure_reason,
     w.instance_id, w.lease_expiry, w.scheduled_for, w.received_at AS created_at, w.processed_at,
-    w.partition_number, NULL::text AS coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, w.state_missing
+    w.partition_number, NULL::text AS coalesce_group, CASE WHEN w.metadata::text ILIKE '%scheduleid%' THEN w.metadata END AS schedule, w.state_missing, w.is_unstored
 FROM inbox_rows AS w
 WHERE w.message_id = ANY ($1)
 UNION ALL
@@ -26,6 +26,6 @@ SELECT
     w.status, w.attempts, w.failures, left(w.error, 4000) AS error, w.failure_reason,
     w.instance_id, w.lease_expiry, w.scheduled_for, w.created_at, w.processed_at, w.partition_number,
     NULL::text AS coalesce_group, NULL::jsonb AS schedule,
-    false AS state_missing
+    false AS state_missing, false AS is_unstored
 FROM perspective_rows AS w
 WHERE w.event_work_id = ANY ($1)

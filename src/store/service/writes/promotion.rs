@@ -17,7 +17,7 @@ use crate::store::service::fragments::PROMOTED;
 use crate::store::service::instances;
 
 queries! {
-    // Like generation.sql for a shared table (era B), using only dead letters moved by this service's instances.
+    // Like GENERATION for a shared table (era B), using only dead letters moved by this service's instances.
     GENERATION_OF_OWN = ["
         SELECT d.generation FROM wh_dead_letters AS d
         WHERE d.dead_lettered_by IN (SELECT i.instance_id FROM wh_service_instances AS i)
@@ -25,8 +25,8 @@ queries! {
         ORDER BY d.dead_letter_id DESC LIMIT 1"],
         needs: ["wh_dead_letters"];
 
-    // The generation of the newest dead letter; its id is time-ordered, so the primary key finds it.
-    // The generation of an event store's refusal is not a build (facts §1.17).
+    // The generation of the newest dead letter that names a build. The primary key finds it, because only the event
+    // store's refusals have random ids, and their generation is not a build (facts §1.9, §1.17).
     GENERATION = ["
         SELECT d.generation FROM wh_dead_letters AS d
         WHERE d.generation <> 'whizbang/event-store-copy'

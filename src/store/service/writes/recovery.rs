@@ -13,7 +13,7 @@ use super::compared;
 use super::dispositions::{self, LetterState};
 use super::replay::{self, Replayed, about};
 use super::rows;
-use super::undo::DECIDED;
+use super::undo::handed_over_columns;
 use crate::domain::partitions;
 use crate::domain::printed::command;
 use crate::domain::status::{Disposition, RecoveryStatus};
@@ -140,12 +140,23 @@ pub async fn recover(
 
 /// Makes dead letters due so that the running service recovers them, since only it knows an inbox message's handler and
 /// whether it is an event. Their recovery attempts are reset, because with none left they would be held immediately.
-pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[Uuid]) -> Result<()> {
-    let pending = statement(MAKE_PENDING).bind(letters.to_vec()).bind(true);
-    tx.execute("mark the dead letters as pending", pending).await?;
-    let asked = json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
-    let given = rows::named(letters.iter().map(|&letter| (letter, asked.clone())))
-        .update(tx, "hand the dead letters to the service", "wh_dead_letters", &DECIDED)
+///
+/// Each dead letter comes with the stream of its message. It is stored too, because the service takes the stream from
+/// the dead letter, and an import from a broker may lack it.
+pub async fn hand_over(tx: &mut AuditedTx<'_>, letters: &[(Uuid, Option<Uuid>)]) -> Result<()> {
+    let ids: Vec<Uuid> = letters.iter().map(|&(id, _)| id).collect();
+    tx.execute("mark the dead letters as pending", statement(MAKE_PENDING).bind(ids).bind(true)).await?;
+
+    let asked = |&(id, stream_id): &(Uuid, Option<Uuid>)| {
+        let mut columns =
+            json!({"recovery_attempts": 0, "operator_disposition": Disposition::RETRY_NOW.as_i32()});
+        if let Some(stream_id) = stream_id {
+            columns["stream_id"] = json!(stream_id);
+        }
+        (id, columns)
+    };
+    let given = rows::named(letters.iter().map(asked))
+        .update(tx, "hand the dead letters to the service", "wh_dead_letters", &handed_over_columns())
         .await?;
     let left = dispositions::left(tx, &given).await?;
     let due = |left: &&LetterState| left.state["recovery_status"] == RecoveryStatus::PENDING.as_i32();

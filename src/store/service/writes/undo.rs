@@ -261,7 +261,7 @@ pub async fn take_out(
         return Err(Error::bug("a row was removed, but its dead letter could not be restored"));
     }
     let withdrawn: Vec<i32> = withdrawn.iter().map(|item| item.ordinal).collect();
-    let withdrawn = restore_letters(tx, operation, &withdrawn, &DECIDED).await?;
+    let withdrawn = restore_letters(tx, operation, &withdrawn, &handed_over_columns()).await?;
     let taken: BTreeSet<i32> = taken.union(&withdrawn).copied().collect();
     let items: Vec<i32> = taken.iter().copied().collect();
     let of_taken = || touched.iter().filter(|item| taken.contains(&item.ordinal));
@@ -316,6 +316,11 @@ pub async fn restore_decisions(
     items: &[i32],
 ) -> Result<BTreeSet<i32>> {
     restore_letters(tx, operation, items, &DECIDED).await
+}
+
+/// The columns that change when a replay hands a dead letter to the service.
+pub(super) fn handed_over_columns() -> Vec<&'static str> {
+    [&DECIDED[..], &["stream_id"]].concat()
 }
 
 /// Restores `columns` of dead letters from their before-images, and verifies the result.

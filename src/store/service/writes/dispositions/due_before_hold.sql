@@ -2,7 +2,7 @@
 -- the service have made due again since. Undone operations are ignored.
 -- $1 ids  $2 service
 WITH decided AS (
-    SELECT i.dead_letter_id, i.before, o.action, o.started_at
+    SELECT i.dead_letter_id, i.before, o.action, coalesce(o.settled_at, 'infinity') AS at
     FROM whizbang_operator.items AS i
     JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
     WHERE i.dead_letter_id = ANY ($1)
@@ -29,6 +29,6 @@ WHERE i.action IN ('hold', 'give-up')
       SELECT FROM decided AS later
       WHERE later.dead_letter_id = i.dead_letter_id
         AND later.action IN ('unhold', 'retry-by-service', 'replay')
-        AND later.started_at > i.started_at
+        AND later.at > i.at
   )
-ORDER BY i.dead_letter_id, i.started_at DESC
+ORDER BY i.dead_letter_id, i.at DESC

@@ -6,9 +6,9 @@ FROM (
     SELECT d.dead_letter_id AS id, CASE
         WHEN w.message_id IS NULL THEN 'its message is not in the inbox'
         WHEN s.message_id IS NULL THEN 'its row in wh_inbox_state is missing'
-        WHEN w.stream_id IS DISTINCT FROM nullif(d.stream_id, '00000000-0000-0000-0000-000000000000')
+        WHEN w.stream_id IS DISTINCT FROM d.sent_stream_id
             OR s.stream_id IS DISTINCT FROM w.stream_id THEN 'stream_id'
-        WHEN w.message_type <> d.message_type THEN 'message_type'
+        WHEN w.message_type COLLATE "default" <> d.sent_type THEN 'message_type'
         WHEN w.event_data <> d.envelope -> 'event_data' THEN 'event_data'
         WHEN w.metadata <> d.envelope -> 'metadata' THEN 'metadata'
         WHEN s.instance_id IS NOT NULL OR s.processed_at IS NOT NULL THEN 'somebody works on it'
@@ -17,7 +17,7 @@ FROM (
         WHEN w.received_at <> item.placed_at OR s.received_at <> item.placed_at THEN 'received_at'
     END AS wrong
     FROM unnest($1::uuid[], $2::timestamptz[], $3::bigint[]) AS item (dead_letter_id, placed_at, position)
-    CROSS JOIN LATERAL (SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
+    CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = item.dead_letter_id OFFSET 0) AS d
     LEFT JOIN LATERAL (SELECT * FROM inbox_rows AS w WHERE w.message_id = d.source_id OFFSET 0) AS w ON true
     LEFT JOIN LATERAL (SELECT * FROM inbox_states AS s WHERE s.message_id = d.source_id OFFSET 0) AS s ON true
 ) AS found

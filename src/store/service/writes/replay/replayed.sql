@@ -1,5 +1,5 @@
--- The dead letters to replay, with the values for their work rows. Precedes every statement that names this file in its
--- `with:` line, and is evaluated only once per row.
+-- The dead letters to replay, with the values for their work rows. It precedes the statements that requeue or check
+-- them, and is evaluated only once per row.
 --
 -- Rows are built by column name, so one statement serves every era. Later sources override earlier ones: the body and
 -- message type (facts §3.6), the event store, the values saved in the dead letter, what was inferred from live rows,
@@ -8,8 +8,8 @@
 -- $1 dead letters  $2 the time each gets  $3 the operation of each before-image  $4 its ordinal
 -- $5 what was inferred for each  $6 restore the priority
 WITH replayed AS MATERIALIZED (
-    SELECT d.dead_letter_id, d.source_table, d.source_id, d.destination, d.message_type, d.perspective_name, d.envelope, item.placed_at,
-           stream.id AS stream_id, compute_partition(stream.id) AS partition_number,
+    SELECT d.dead_letter_id, d.source_table, d.source_id, d.destination, d.sent_type AS message_type, d.perspective_name, d.envelope,
+           item.placed_at, d.sent_stream_id AS stream_id, compute_partition(d.sent_stream_id) AS partition_number,
            stated.columns || coalesce(event.columns, '{}') || saved.columns || item.inferred || known.columns AS known,
            coalesce((image.before ->> 'status')::int, (item.inferred ->> 'status')::int, 0) & ~32768 AS status,
            CASE WHEN $6 THEN coalesce(known.columns ->> 'priority', item.inferred ->> 'priority', saved.columns ->> 'priority', stated.columns ->> 'priority')::int
@@ -17,21 +17,19 @@ WITH replayed AS MATERIALIZED (
     FROM unnest($1::uuid[], $2::timestamptz[], $3::uuid[], $4::int[], $5::jsonb[])
         AS item (dead_letter_id, placed_at, operation_id, ordinal, inferred)
     CROSS JOIN LATERAL (
-        SELECT * FROM wh_dead_letters AS d WHERE d.dead_letter_id = item.dead_letter_id AND d.recovered_at IS NULL OFFSET 0
+        SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = item.dead_letter_id AND d.recovered_at IS NULL OFFSET 0
     ) AS d
     CROSS JOIN LATERAL (
-        -- Old producers write the all-zero id for "no stream", but a projection item must have a stream.
-        SELECT CASE
-                   WHEN d.source_table = 'wh_perspective_events' THEN d.stream_id
-                   ELSE nullif(d.stream_id, '00000000-0000-0000-0000-000000000000')
-               END AS id
-    ) AS stream
+        -- Since October 2026 a dead letter keeps more columns. They are worthless if the row came from an earlier recovery
+        -- by the service, which made them up (facts §1.9).
+        SELECT d.envelope ? 'is_event' AND d.envelope ->> 'envelope_type' IS DISTINCT FROM 'recovered'
+    ) AS letter (has_columns)
     CROSS JOIN LATERAL (
         -- Scope and priority are read from the body only if the dead letter did not save them.
         SELECT jsonb_build_object(
-            'envelope_type', format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', d.message_type),
+            'envelope_type', format('Whizbang.Core.Observability.MessageEnvelope`1[[%s]], Whizbang.Core', d.sent_type),
             'is_event', false, 'flags', 0,
-            'scope', CASE WHEN NOT d.envelope ? 'is_event' THEN (
+            'scope', CASE WHEN NOT letter.has_columns THEN (
                 -- The last current hop with a scope. A hop of type 1 only describes what caused the message.
                 SELECT hop.value #> '{sc,v,Sc}'
                 FROM jsonb_array_elements(
@@ -41,17 +39,16 @@ WITH replayed AS MATERIALIZED (
                 ORDER BY hop.place DESC
                 LIMIT 1
             ) END,
-            'priority', CASE WHEN NOT d.envelope ? 'is_event' OR d.envelope ->> 'priority' IS NULL
+            'priority', CASE WHEN NOT letter.has_columns OR d.envelope ->> 'priority' IS NULL
                 THEN coalesce(substring(d.envelope #>> '{event_data,pri}' FROM '^\d{1,9}$'), '150')::int END
         ) || CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN jsonb_build_object(
-            'handler_name', left(substring(regexp_replace(d.message_type COLLATE "default", '[`,[].*$', '') FROM '[^.+]+$'), 493) || 'Handler',
+            'handler_name', left(substring(regexp_replace(d.sent_type, '[`,[].*$', '') FROM '[^.+]+$'), 493) || 'Handler',
             'source_service_id', substring(d.envelope #>> '{event_data,sid}' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$'),
             'source_commit_sequence', coalesce(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$'), '0')::bigint
         ) ELSE '{}' END AS columns
     ) AS stated
     CROSS JOIN LATERAL (
-        -- Since October 2026 a dead letter keeps these (facts §1.9).
-        SELECT CASE WHEN d.envelope ? 'is_event' THEN jsonb_strip_nulls(jsonb_build_object(
+        SELECT CASE WHEN letter.has_columns THEN jsonb_strip_nulls(jsonb_build_object(
             'envelope_type', d.envelope -> 'envelope_type', 'is_event', d.envelope -> 'is_event', 'flags', d.envelope -> 'flags',
             'priority', d.envelope -> 'priority'
         )) || jsonb_build_object('scope', d.envelope -> 'scope') ELSE '{}' END AS columns
@@ -66,7 +63,9 @@ WITH replayed AS MATERIALIZED (
         SELECT coalesce(image.before - ARRAY[
             'error', 'failure_reason', 'processed_at', 'claimed_at', 'instance_id', 'lease_expiry', 'scheduled_for',
             'coalesce_group'
-        ], '{}') - CASE WHEN image.before ->> 'envelope_type' = 'recovered' THEN 'envelope_type' ELSE '' END AS columns
+        ], '{}')
+            -- The partition belongs to the stream.
+            - CASE WHEN image.before ->> 'stream_id' IS DISTINCT FROM d.sent_stream_id::text THEN 'partition_number' ELSE '' END AS columns
     ) AS known
     LEFT JOIN LATERAL (
         SELECT jsonb_build_object('is_event', true, 'flags', coalesce(stored.flags, 0))

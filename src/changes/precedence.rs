@@ -1,0 +1,100 @@
+//! Lets an item be changed if the earlier message that it has to wait for is changed with it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use uuid::Uuid;
+
+use crate::domain::change::{Objection, Planned};
+
+/// The objections that have lapsed, by the id of their item. Each holds again if the earlier item fails.
+#[derive(Default)]
+pub(super) struct LapsedObjections(BTreeMap<Uuid, Objection>);
+
+impl LapsedObjections {
+    /// Removes the objections that lapse because another item is ready, or is among the dead letters in `earlier`.
+    pub fn take_from<F>(
+        planned: &mut [Planned<F>],
+        overrides: &[&'static str],
+        earlier: &BTreeSet<Uuid>,
+    ) -> Self {
+        let mut waiting: BTreeMap<Uuid, Vec<usize>> = BTreeMap::new();
+        for (index, item) in planned.iter().enumerate() {
+            for awaited in item.objections.iter().filter_map(|objection| objection.lapses_with) {
+                waiting.entry(awaited).or_default().push(index);
+            }
+        }
+
+        let mut going: Vec<Uuid> =
+            waiting.keys().copied().filter(|letter| earlier.contains(letter)).collect();
+        going.extend(planned.iter().filter(|item| item.ready(overrides)).filter_map(Planned::dead_letter_id));
+
+        let mut lapsed = Self::default();
+        while let Some(letter) = going.pop() {
+            for index in waiting.remove(&letter).unwrap_or_default() {
+                let item = &mut planned[index];
+                let removed =
+                    item.objections.extract_if(.., |objection| objection.lapses_with == Some(letter));
+                lapsed.0.extend(removed.map(|objection| (item.named, objection)));
+                if item.ready(overrides) {
+                    going.extend(item.dead_letter_id());
+                }
+            }
+        }
+        lapsed
+    }
+
+    /// The objection to an item that holds again unless the dead letter which it names is changed first.
+    pub fn of<F>(&self, item: &Planned<F>, overrides: &[&'static str]) -> Option<&Objection> {
+        self.0.get(&item.named).filter(|objection| objection.stands(overrides))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::change::Target;
+
+    fn item(number: u128, waits_for: Option<u128>) -> Planned<()> {
+        let id = Uuid::from_u128(number);
+        let objection =
+            |earlier| Objection::unless("--force", "out-of-order", "").lapsing_with(Uuid::from_u128(earlier));
+        Planned {
+            named: id,
+            target: Some(Target {
+                source_table: String::new(),
+                message_id: id,
+                dead_letter_id: Some(id),
+                stream_id: None,
+            }),
+            objections: waits_for.map(objection).into_iter().collect(),
+            warnings: Vec::new(),
+            effect: String::new(),
+            facts: Some(()),
+        }
+    }
+
+    fn ready<const N: usize>(mut items: [Planned<()>; N], earlier: &[u128]) -> [bool; N] {
+        let earlier = earlier.iter().copied().map(Uuid::from_u128).collect();
+        LapsedObjections::take_from(&mut items, &[], &earlier);
+        items.map(|item| item.ready(&[]))
+    }
+
+    #[test]
+    fn a_whole_stream_is_ready_in_any_order() {
+        assert_eq!(ready([item(3, Some(2)), item(1, None), item(2, Some(1))], &[]), [true; 3]);
+    }
+
+    #[test]
+    fn everything_behind_a_missing_or_refused_item_stays_refused() {
+        assert_eq!(ready([item(2, Some(1)), item(3, Some(2))], &[]), [false; 2]);
+
+        let mut refused = item(2, Some(1));
+        refused.objections.push(Objection::new("too-long", ""));
+        assert_eq!(ready([item(1, None), refused, item(3, Some(2))], &[]), [true, false, false]);
+    }
+
+    #[test]
+    fn an_item_of_an_earlier_batch_counts() {
+        assert_eq!(ready([item(2, Some(1)), item(3, Some(2))], &[1]), [true; 2]);
+    }
+}

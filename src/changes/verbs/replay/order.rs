@@ -1,0 +1,162 @@
+//! Gathers the evidence about the order of dead letters in their streams, for every change that lets them run.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use uuid::Uuid;
+
+use crate::domain::change::Objection;
+use crate::domain::dead_letter::DeadLetter;
+use crate::domain::replay::choice::replay_table;
+use crate::domain::replay::earlier::{DeadLetterQueues, Routes, StreamLetter};
+use crate::domain::replay::facts::{Details, Habits};
+use crate::domain::replay::order::{LaterMessages, LaterRan, ran};
+use crate::domain::replay::ownership::Owner;
+use crate::domain::replay::placement::Neighbours;
+use crate::domain::tables::WorkTable;
+use crate::error::Result;
+use crate::store::ReadTx;
+use crate::store::service::replay_owners::{self, ReplayCandidates};
+use crate::store::service::{replay_facts, replay_order};
+
+/// What lies before and behind some dead letters in their streams.
+pub struct StreamOrder {
+    queues: DeadLetterQueues,
+    neighbours: BTreeMap<Uuid, Neighbours>,
+    later: BTreeMap<Uuid, LaterMessages>,
+    later_ran: BTreeMap<Uuid, (LaterRan, String)>,
+    /// What is usual for the types of the received messages that the event store doesn't have.
+    habits: BTreeMap<String, Habits>,
+}
+
+impl StreamOrder {
+    pub async fn read(tx: &mut ReadTx<'_>, letters: &[Uuid]) -> Result<Self> {
+        let found = replay_owners::find(tx, letters).await?;
+        let ids: BTreeSet<&Uuid> = letters.iter().collect();
+        let asked = letters_among(&found, |id| ids.contains(id));
+        let mut questions = vec![replay_facts::ask_details(tx, &found, letters)];
+        questions.extend(replay_order::ask_stream_letters(tx, &asked));
+        tx.foresee(questions).await;
+
+        let (details, _) = replay_facts::details(tx, &found, letters).await?;
+        Self::read_with(tx, &found, &details).await
+    }
+
+    /// Like [`read`](Self::read), for the dead letters whose `details` are already known.
+    pub(super) async fn read_with(
+        tx: &mut ReadTx<'_>,
+        found: &ReplayCandidates,
+        details: &BTreeMap<Uuid, Details>,
+    ) -> Result<Self> {
+        let letters = letters_among(found, |id| details.contains_key(id));
+        let ids: Vec<Uuid> = details.keys().copied().collect();
+        let surroundings = replay_facts::surroundings(tx, found, &ids).await?;
+
+        let mut in_streams = replay_order::stream_letters(tx, &letters).await?;
+        drop_foreign(tx, &mut in_streams, details).await?;
+        let habits = replay_facts::habits(tx, &types_to_sample(&letters, details, &in_streams)).await?;
+        for letter in in_streams.iter_mut().filter(|letter| letter.is_event.is_none()) {
+            letter.is_event = habits.get(&letter.message_type).and_then(|habits| habits.is_event);
+        }
+
+        let unstored = in_streams.iter().filter(|letter| letter.is_event == Some(true) && !letter.was_stored);
+        let with_arrival = |letter: &StreamLetter| {
+            let before = details.get(&letter.dead_letter_id)?.before;
+            Some((letter.dead_letter_id, before.and_then(|before| before.created_at)))
+        };
+        let received = unstored.filter(|letter| letter.queue.table == WorkTable::Inbox);
+        let later_events =
+            replay_order::later_events(tx, received.filter_map(with_arrival).collect()).await?;
+
+        let mut later = BTreeMap::new();
+        let mut later_ran = BTreeMap::new();
+        for letter in letters {
+            let id = letter.dead_letter_id;
+            let known = LaterMessages {
+                events: later_events.get(&id).copied(),
+                ..surroundings.later_of(id, &details[&id])
+            };
+            if let Some(table) = replay_table(letter) {
+                later_ran.insert(id, ran(table, letter.stream().is_some(), &known));
+            }
+            later.insert(id, known);
+        }
+
+        Ok(Self {
+            queues: DeadLetterQueues::new(in_streams, tx.capabilities().orders_by_version()),
+            neighbours: surroundings.neighbours,
+            later,
+            later_ran,
+            habits,
+        })
+    }
+
+    /// Whether later messages have run since the dead letter died, and by what evidence.
+    pub fn later_ran(&self, letter: Uuid) -> Option<(LaterRan, String)> {
+        self.later_ran.get(&letter).cloned()
+    }
+
+    /// Objects if an earlier message of the stream is still a dead letter.
+    pub fn earlier_letters(&self, letter: Uuid, batch: &Routes) -> Option<Objection> {
+        self.queues.objection(letter, batch)
+    }
+
+    pub(super) fn later(&self, letter: Uuid) -> LaterMessages {
+        self.later.get(&letter).copied().unwrap_or_default()
+    }
+
+    pub(super) fn neighbours(&self, letter: Uuid) -> Neighbours {
+        self.neighbours.get(&letter).copied().unwrap_or_default()
+    }
+
+    pub(super) fn habits(&self, message_type: &str) -> Habits {
+        self.habits.get(message_type).cloned().unwrap_or_default()
+    }
+
+    /// Whether this is a received event, and the order of its stream depends on when it returns.
+    pub(super) fn is_contested(&self, letter: Uuid) -> bool {
+        self.queues.is_contested(letter) || self.later(letter).events.is_some_and(|later| later.waits)
+    }
+}
+
+/// The candidates also include the other dead letters of each message.
+fn letters_among(found: &ReplayCandidates, is_asked: impl Fn(&Uuid) -> bool) -> Vec<&DeadLetter> {
+    let letters = found.candidates.iter().map(|candidate| candidate.letter.as_ref());
+    letters.filter(|letter| is_asked(&letter.dead_letter_id)).collect()
+}
+
+/// The types of the received messages for which the event store and the audit log leave questions open.
+fn types_to_sample(
+    letters: &[&DeadLetter],
+    details: &BTreeMap<Uuid, Details>,
+    in_streams: &[StreamLetter],
+) -> BTreeSet<String> {
+    let needs_columns = |letter: &&&DeadLetter| {
+        let known = &details[&letter.dead_letter_id];
+        replay_table(letter) == Some(WorkTable::Inbox) && known.before.is_none() && known.event.is_none()
+    };
+    let needs_kind =
+        |letter: &&StreamLetter| letter.queue.table == WorkTable::Inbox && letter.is_event.is_none();
+
+    let own = letters.iter().filter(needs_columns).map(|letter| &letter.message_type);
+    let others = in_streams.iter().filter(needs_kind).map(|letter| &letter.message_type);
+    own.chain(others).cloned().collect()
+}
+
+/// Drops the dead letters of other services, which can be in this table and use the same stream ids (facts §0).
+async fn drop_foreign(
+    tx: &mut ReadTx<'_>,
+    letters: &mut Vec<StreamLetter>,
+    asked: &BTreeMap<Uuid, Details>,
+) -> Result<()> {
+    let ids = letters.iter().map(|letter| letter.dead_letter_id);
+    let others: Vec<Uuid> = ids.filter(|id| !asked.contains_key(id)).collect();
+    if others.is_empty() || tx.capabilities().services.len() == 1 {
+        return Ok(());
+    }
+
+    let found = replay_owners::find(tx, &others).await?;
+    let foreign = found.candidates.iter().filter(|candidate| candidate.owner == Owner::Foreign);
+    let foreign: BTreeSet<Uuid> = foreign.map(|candidate| candidate.letter.dead_letter_id).collect();
+    letters.retain(|letter| !foreign.contains(&letter.dead_letter_id));
+    Ok(())
+}

@@ -1,0 +1,84 @@
+//! The states in which a change has nothing to do for a row, because the row is closed or already as requested.
+//!
+//! A filter leaves such rows out. They accumulate over time, so a recurring job would otherwise reach its limits, or
+//! fail because it changed nothing.
+
+use super::status::RecoveryStatus;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "kebab-case")]
+pub enum NoOp {
+    Recovered,
+    /// Given up by an operator or by the service.
+    GivenUp,
+    GivenUpByOperator,
+    /// The dead letter's message is back in its work table.
+    Requeued,
+    /// Held until an operator decides, and not merely reserved for an operation.
+    HeldByOperator,
+    /// Held in the way that the service holds a dead letter.
+    HeldByService,
+    NotHeld,
+    Parked,
+    NotParked,
+    NotLeased,
+}
+
+impl NoOp {
+    /// The closed states of a dead letter. `--override-disposition` reopens those that were given up.
+    pub fn closed(override_disposition: bool) -> Vec<Self> {
+        if override_disposition { vec![Self::Recovered] } else { vec![Self::Recovered, Self::GivenUp] }
+    }
+
+    /// The name that SQL knows it by.
+    pub fn name(self) -> &'static str {
+        self.into()
+    }
+
+    /// Whether `--status` asks for exactly these dead letters. The operator is then told why each one is refused.
+    pub fn is_asked_for(self, statuses: &[RecoveryStatus]) -> bool {
+        match self {
+            Self::Recovered => statuses.contains(&RecoveryStatus::RECOVERED),
+            Self::GivenUp => statuses.contains(&RecoveryStatus::GIVEN_UP),
+            Self::Requeued => statuses.contains(&RecoveryStatus::RECOVERING),
+            _ => false,
+        }
+    }
+
+    /// The state as an adjective.
+    pub fn adjective(self) -> &'static str {
+        match self {
+            Self::Recovered => "recovered",
+            Self::GivenUp => "given up",
+            Self::GivenUpByOperator => "already given up",
+            Self::Requeued => "already requeued",
+            Self::HeldByOperator | Self::HeldByService => "already held",
+            Self::NotHeld => "not held",
+            Self::Parked => "already parked",
+            Self::NotParked => "not parked",
+            Self::NotLeased => "not leased",
+        }
+    }
+}
+
+/// The matches of a filter that a change leaves out, counted by state.
+#[derive(Clone, Debug, Default)]
+pub struct NoOpCounts(pub Vec<(NoOp, u64)>);
+
+impl NoOpCounts {
+    pub fn total(&self) -> u64 {
+        self.0.iter().map(|(_, count)| count).sum()
+    }
+
+    /// One sentence for each state.
+    pub fn sentences(&self) -> impl Iterator<Item = String> {
+        self.0.iter().map(|&(state, count)| {
+            let matches = if count == 1 { "match that is" } else { "matches that are" };
+            let sentence = format!("ignoring {count} {matches} {}", state.adjective());
+            match state {
+                NoOp::GivenUp => format!("{sentence} (see --override-disposition)"),
+                _ => sentence,
+            }
+        })
+    }
+}

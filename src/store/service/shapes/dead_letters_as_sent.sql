@@ -1,0 +1,22 @@
+-- Dead letters with the type and the stream that their message was sent with (facts §1.9, §3.6).
+--
+-- Older imports from a broker have the type of the envelope, which wraps that of the message. An import has a stream
+-- only if it came with a session. Otherwise the stream is the one that the service would have given it on arrival. The
+-- inbox inherits both faults if the service recovers an import and the message fails again.
+SELECT d.*,
+       CASE WHEN d.source_table IN ('wh_inbox', 'broker') THEN coalesce(
+           substring(d.message_type COLLATE "default" FROM '^(?:[^,[]*[.])?MessageEnvelope`1[[][[](.+)[]][]]'), d.message_type COLLATE "default"
+       ) ELSE d.message_type COLLATE "default" END AS sent_type,
+       CASE
+           WHEN d.source_table = 'wh_perspective_events' THEN d.stream_id
+           -- Old producers write the all-zero id for "no stream".
+           WHEN d.stream_id <> '00000000-0000-0000-0000-000000000000' THEN d.stream_id
+           WHEN d.source_table IN ('wh_inbox', 'broker') THEN coalesce(
+               nullif(
+                   substring(d.envelope #>> '{event_data,h,0,md,AggregateId}' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid,
+                   '00000000-0000-0000-0000-000000000000'
+               ),
+               (SELECT import.source_id FROM wh_dead_letters AS import WHERE import.source_table = 'broker' AND import.source_id = d.source_id LIMIT 1)
+           )
+       END AS sent_stream_id
+FROM wh_dead_letters AS d

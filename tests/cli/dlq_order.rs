@@ -1,0 +1,89 @@
+//! Dead letters are ordered by time. Their ids don't tell it, because the service gives some of them random ids.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use crate::on_every_era;
+use crate::support::command::Whizbang;
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+
+on_every_era!(
+    a_new_dead_letter_comes_before_old_ones_with_random_ids,
+    the_newest_dead_letter_of_a_message_is_shown_first
+);
+
+/// Old dead letters with ids that sort after every UUIDv7, newest first. The older one is, the larger is its id.
+async fn old_letters(db: &TestDatabase, count: u128) -> Vec<Uuid> {
+    let mut ids = Vec::new();
+    for age in 1..=count {
+        let id = Uuid::from_u128(0xf000_0000_0000_4000_8000_0000_0000_0000 + age);
+        ids.push(db.insert(DeadLetter::outbox().id(id).at(&format!("-{age}d"))).await);
+    }
+    ids
+}
+
+/// Follows the cursors to the end of the list, and returns the ids.
+fn pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>) -> Value {
+    let mut ids = Vec::new();
+    loop {
+        let after = cursor.iter().flat_map(|cursor| ["--after", cursor]);
+        let list =
+            Whizbang::new(db).args(["dlq", "list", "--limit", "2", "-o", "json"]).args(flags).args(after);
+        let page = list.run().expect_status(0).json();
+        ids.extend(page["data"].as_array().unwrap().iter().map(|row| row["dead_letter_id"].clone()));
+
+        cursor = page["page"]["next"].as_str().map(str::to_owned);
+        if cursor.is_none() {
+            return json!(ids);
+        }
+    }
+}
+
+async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabase) {
+    let mut ids = old_letters(&db, 4).await;
+    let watch = Whizbang::new(&db).args(["dlq", "list", "--limit", "2", "--fail-if-new", "seen"]);
+    watch.run().expect_status(12);
+    watch.run().expect_status(0);
+
+    ids.insert(0, db.insert(DeadLetter::outbox()).await);
+
+    watch.run().expect_status(12);
+    assert_eq!(pages(&db, &[], None), json!(ids));
+    ids.reverse();
+    assert_eq!(pages(&db, &["--sort", "oldest"], None), json!(ids));
+}
+
+#[tokio::test]
+async fn a_released_cursor_continues_the_list_that_it_came_from() {
+    let db = TestDatabase::new(Era::C).await;
+    let old = old_letters(&db, 5).await;
+    let new = db.insert(DeadLetter::outbox()).await;
+
+    let newest_first = pages(&db, &[], Some(format!("{}~orders_svc", old[3])));
+    assert_eq!(newest_first, json!([old[2], old[1], old[0], new]));
+
+    let oldest_first = pages(&db, &["--sort", "oldest"], Some(format!("oldest~{}~orders_svc", old[0])));
+    assert_eq!(oldest_first, json!(old[1..]));
+}
+
+async fn the_newest_dead_letter_of_a_message_is_shown_first(db: TestDatabase) {
+    let message = Uuid::now_v7();
+    db.insert(DeadLetter::outbox().id(Uuid::max()).source(message).at("-1d").status(4)).await;
+    let newest = db.insert(DeadLetter::outbox().source(message)).await;
+
+    let shown = Whizbang::new(&db).args(["dlq", "show", &message.to_string(), "-o", "json"]).run();
+    assert_eq!(shown.expect_status(0).json()["data"][0]["dead_letter_id"], json!(newest));
+}
+
+#[tokio::test]
+async fn a_cut_list_of_ids_warns_even_when_quiet() {
+    let db = TestDatabase::new(Era::C).await;
+    old_letters(&db, 3).await;
+    let list = |limit| Whizbang::new(&db).args(["dlq", "list", "-q", "-o", "ids", "--limit", limit]).run();
+
+    let cut = list("2").expect_status(0);
+    assert!(cut.stderr.starts_with("warning:") && cut.stderr.contains("--limit"), "{}", cut.stderr);
+    assert_eq!(list("3").expect_status(0).stderr, "");
+}

@@ -1,0 +1,149 @@
+//! A received event that is not stored yet holds back the later events of its stream (facts §4).
+
+use serde_json::{Value, json};
+
+use crate::on_era_e;
+use crate::support::command::{Output, Whizbang};
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::inbox_chain::Link;
+use crate::support::message::{Message, MessageKind};
+use crate::support::screens::Screens;
+use crate::support::worker::Worker;
+
+on_era_e!(
+    a_parked_event_blocks_its_stream_and_every_report_says_so,
+    an_event_that_was_overtaken_returns_only_with_a_flag,
+    a_stream_that_is_promoted_whole_returns_in_order,
+    a_stored_event_blocks_nothing,
+);
+
+async fn received(db: &TestDatabase) -> [Message; 3] {
+    let events = Message::events();
+    for event in &events {
+        db.insert(event.inbox_row()).await;
+    }
+    events
+}
+
+fn change(db: &TestDatabase, words: &[&str]) -> Output {
+    Whizbang::new(db).args(words).args(["--reason", "test", "--yes"]).run()
+}
+
+fn promote(db: &TestDatabase, event: &Message, flags: &[&str]) -> Output {
+    change(db, &[&["promote", &event.id.to_string(), "--generation", "g1"], flags].concat()).expect_status(0)
+}
+
+fn report(db: &TestDatabase, words: &[&str]) -> Value {
+    Whizbang::new(db).args(words).args(["-o", "json"]).run().json()
+}
+
+/// The numbers of the stored events, in the order of their versions.
+async fn stored_order(db: &TestDatabase, events: &[Message]) -> Vec<i32> {
+    let ids: Vec<uuid::Uuid> =
+        db.scalar("SELECT ARRAY(SELECT event_id FROM wh_event_store ORDER BY version)").await;
+    ids.iter()
+        .filter_map(|id| events.iter().find(|event| event.id == *id))
+        .map(|event| event.number)
+        .collect()
+}
+
+async fn a_parked_event_blocks_its_stream_and_every_report_says_so(db: TestDatabase) {
+    let mut screens = Screens::new();
+    let [first, second, _] = received(&db).await;
+    db.insert(Message::new(MessageKind::Command, first.stream, 4).inbox_row()).await;
+
+    screens.add(&change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0));
+    let (runs, links) = Worker::start(&db).await.claim_received(db.era()).await;
+    assert_eq!((runs.len(), links[0].1, links[1].1), (1, Link::Waits, Link::Waits), "only the command runs");
+
+    let lanes = report(&db, &["stream", "blocked", &second.id.to_string()]);
+    let lane = lanes["data"].as_array().unwrap().iter().find(|lane| lane["table"] == "inbox").unwrap();
+    assert_eq!(
+        json!([lane["state"], lane["message_id"], lane["followers"]]),
+        json!(["blocked", first.id, 2])
+    );
+    screens.add_text("verdict", &lane["verdict"]);
+
+    let listed = &report(&db, &["stream", "blocked"])["data"][0];
+    assert_eq!(
+        json!([listed["cause"], listed["message_id"], listed["followers"]]),
+        json!(["parked", first.id, 2])
+    );
+
+    let checked = Whizbang::new(&db).args(["check", "blocked-streams"]).run().expect_status(1);
+    screens.add(&checked);
+
+    let entries = report(&db, &["stream", "show", &first.stream.to_string()]);
+    let states: Vec<&Value> =
+        entries["data"].as_array().unwrap().iter().map(|entry| &entry["state"]).collect();
+    assert_eq!(json!(states), json!(["parked", "blocked", "blocked", "live-lease"]));
+    screens.add_text("next", &report(&db, &["message", "show", &second.id.to_string()])["data"][0]["next"]);
+}
+
+async fn an_event_that_was_overtaken_returns_only_with_a_flag(db: TestDatabase) {
+    let events = received(&db).await;
+    let first = events[0].id.to_string();
+    promote(&db, &events[0], &[]);
+
+    // The replay would put it behind the two that are waiting.
+    let waiting = change(&db, &["replay", &first, "-o", "json"]).expect_status(6).json();
+    assert_eq!(waiting["data"][0]["code"], "out-of-order");
+
+    let mut worker = Worker::start(&db).await;
+    worker.claim_received(db.era()).await;
+    for words in [&["undo"][..], &["replay", &first], &["dlq", "unhold", &first]] {
+        let refused = change(&db, &[words, &["-o", "json"]].concat()).expect_status(6).json();
+        assert_eq!(refused["data"][0]["code"], "out-of-order", "{words:?}");
+    }
+
+    change(&db, &["undo", "--allow-out-of-order"]).expect_status(0);
+    worker.claim_received(db.era()).await;
+    assert_eq!(stored_order(&db, &events).await, [2, 3, 1]);
+}
+
+async fn a_stream_that_is_promoted_whole_returns_in_order(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let events = received(&db).await;
+
+    for way_back in [&["undo"][..], &["replay", "--all"]] {
+        promote(&db, &events[0], &["--with-followers"]);
+        assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_inbox").await, 0);
+        change(&db, way_back).expect_status(0);
+    }
+
+    worker.claim_received(db.era()).await;
+    assert_eq!(stored_order(&db, &events).await, [1, 2, 3]);
+}
+
+async fn a_stored_event_blocks_nothing(db: TestDatabase) {
+    let [first, ..] = received(&db).await;
+    db.insert(first.stored_event()).await;
+    change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
+
+    let stream = first.stream.to_string();
+    assert_eq!(report(&db, &["stream", "blocked", &stream])["data"][0]["state"], "stalled");
+    let (runs, _) = Worker::start(&db).await.claim_received(db.era()).await;
+    assert_eq!(runs.len(), 2);
+}
+
+#[tokio::test]
+async fn an_event_that_its_stream_refused_never_ran() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let mut screens = Screens::new();
+    let [permanent] = Message::events();
+    db.insert(permanent.stored_event()).await;
+    let ephemeral = Message::new(MessageKind::EphemeralEvent, permanent.stream, 2);
+    db.insert(ephemeral.inbox_row()).await;
+    let (_, links) = Worker::start(&db).await.claim_received(db.era()).await;
+    assert_eq!(links, [(ephemeral.id, Link::Refused)]);
+
+    let id = ephemeral.id.to_string();
+    screens.add(&Whizbang::new(&db).args(["message", "show", &id]).run().expect_status(0));
+    for words in [&["replay"][..], &["dlq", "retry-by-service"]] {
+        let report = change(&db, &[words, &[&id, "-o", "json"]].concat()).expect_status(6).json();
+        let message = report["data"][0]["message"].as_str().unwrap();
+        assert!(message.contains("never ran") && !message.contains("twice"), "{message}");
+    }
+    assert_eq!(change(&db, &["replay", &id, "-o", "json"]).json()["data"][0]["code"], "refused-row-remains");
+}

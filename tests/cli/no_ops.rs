@@ -1,0 +1,96 @@
+//! Matches that a change has nothing to do for don't count toward limits, and don't make a run fail.
+
+use serde_json::{Value, json};
+
+use crate::on_every_era;
+use crate::support::command::{Output, Whizbang};
+use crate::support::data::DeadLetter;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+
+on_every_era!(
+    dead_letters_that_were_given_up_do_not_stop_a_recurring_replay,
+    every_change_by_filter_succeeds_a_second_time,
+);
+
+fn change(db: &TestDatabase, words: &[&str]) -> Output {
+    Whizbang::new(db).args(words).args(["--reason", "nightly", "--yes", "-o", "json"]).run()
+}
+
+/// The numbers of matched and of changed items of a successful run.
+#[track_caller]
+fn counts(output: Output) -> Value {
+    let summary = &output.expect_status(0).json()["summary"];
+    json!([summary["matched"], summary["done"]])
+}
+
+async fn give_up_120(db: &TestDatabase) {
+    db.insert(DeadLetter::alone().status(4).column("operator_disposition", 3)).await;
+    db.execute(
+        "INSERT INTO wh_dead_letters
+         SELECT (jsonb_populate_record(d, jsonb_build_object('dead_letter_id', gen_random_uuid(), 'source_id', gen_random_uuid()))).*
+         FROM wh_dead_letters AS d, generate_series(2, 120)",
+    )
+    .await;
+}
+
+async fn dead_letters_that_were_given_up_do_not_stop_a_recurring_replay(db: TestDatabase) {
+    give_up_120(&db).await;
+    db.execute("UPDATE whizbang_operator.policy SET over_items = 50").await;
+
+    for limit in [&[][..], &["--max-items", "1"], &["--expect", "1"], &["--expect", "121"]] {
+        db.insert(DeadLetter::alone()).await;
+        assert_eq!(counts(change(&db, &[&["replay", "--all"], limit].concat())), json!([1, 1]), "{limit:?}");
+        db.execute("DELETE FROM wh_outbox; DELETE FROM wh_dead_letters WHERE recovery_status <> 4").await;
+    }
+
+    db.insert(DeadLetter::alone()).await;
+    change(&db, &["replay", "--all", "--expect", "2"]).expect_status(6);
+}
+
+#[tokio::test]
+async fn what_a_flag_or_a_status_brings_in_still_counts() {
+    let db = TestDatabase::new(Era::C).await;
+    give_up_120(&db).await;
+
+    change(&db, &["replay", "--all", "--override-disposition"]).expect_status(2);
+    let asked_for = change(&db, &["replay", "--status", "given-up", "--expect", "120"]).expect_status(6);
+    assert_eq!(asked_for.json()["data"][0]["code"], "given-up");
+
+    let ignored = Whizbang::new(&db).args(["replay", "--all", "--reason", "nightly", "--yes"]).run();
+    Screens::new().add(&ignored.expect_status(0));
+}
+
+async fn every_change_by_filter_succeeds_a_second_time(db: TestDatabase) {
+    let gone = db.insert(Row::gone_instance()).await;
+    db.insert(Row::outbox().leased_by(gone, "-1m")).await;
+    db.insert(DeadLetter::alone()).await;
+
+    let commands: [&[&str]; 8] = [
+        &["release-lease"],
+        &["park"],
+        &["unpark"],
+        &["dlq", "hold"],
+        &["dlq", "unhold"],
+        &["dlq", "give-up"],
+        &["dlq", "hold", "--override-disposition"],
+        &["replay", "--override-disposition"],
+    ];
+    for words in commands {
+        let words = [words, &["--all"]].concat();
+        assert_eq!(counts(change(&db, &words)), json!([1, 1]), "{words:?}");
+        assert_eq!(counts(change(&db, &words)), json!([0, 0]), "{words:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_row_that_is_parked_until_a_time_is_still_unparked() {
+    let db = TestDatabase::new(Era::C).await;
+    let parked = db.insert(Row::outbox()).await;
+    db.insert(Row::outbox().failed("boom").scheduled_in("1h")).await;
+    change(&db, &["park", &parked.to_string(), "--until", "+2h"]).expect_status(0);
+
+    assert_eq!(counts(change(&db, &["unpark", "--all", "--expect", "2"])), json!([1, 1]));
+}

@@ -1,0 +1,147 @@
+//! A replayed message has the type, stream, tenant and flags that it was sent with.
+
+use serde_json::json;
+use uuid::Uuid;
+
+use super::{OUT_OF_ORDER, dead_letter, done, promote, refused, replay, row};
+use crate::support::command::Whizbang;
+use crate::support::data::WorkTable;
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::message::{BrokerImport, Message, MessageKind};
+use crate::support::worker::Worker;
+use crate::{on_era_e, on_eras, on_every_era, on_newer_eras};
+
+on_eras!([era_b B, era_c C, era_d D] columns_that_the_service_made_up_are_not_restored);
+on_newer_eras!(
+    an_import_from_a_broker_gets_its_stream_and_its_type,
+    an_import_is_listed_under_the_type_of_its_message
+);
+on_every_era!(an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag);
+on_era_e!(
+    the_service_is_told_the_stream_of_an_import,
+    a_dead_letter_that_saved_made_up_columns_is_not_believed
+);
+
+const FROM_RABBITMQ_LAST_SUMMER: BrokerImport = BrokerImport { has_session: false, has_envelope_type: true };
+
+/// Stores an earlier event of this kind, which shows what is usual for its type.
+async fn store_sibling(db: &TestDatabase, kind: MessageKind) {
+    db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event()).await;
+}
+
+async fn columns_that_the_service_made_up_are_not_restored(db: TestDatabase) {
+    let [sent] = Message::events();
+    let [received] = Message::events();
+    sent.send(&db).await;
+    db.insert(received.inbox_row()).await;
+
+    let mut worker = Worker::start(&db).await;
+    worker.dead_letter(WorkTable::Outbox, sent.id, None).await;
+    worker.dead_letter(WorkTable::Inbox, received.id, None).await;
+    worker.recover_due(10).await;
+
+    for (message, table) in [(&sent, "wh_outbox"), (&received, "wh_inbox")] {
+        assert_eq!(message.identity_in(&db, table).await.unwrap().tenant, None, "the service loses it");
+        done(&db, promote(&db, message.id), &[]);
+        assert_eq!(message.identity_in(&db, table).await, Some(message.identity()));
+    }
+    assert_eq!(row(&db, "wh_inbox", "message_id", received.id).await["handler_name"], "StockReservedHandler");
+}
+
+async fn a_dead_letter_that_saved_made_up_columns_is_not_believed(db: TestDatabase) {
+    let [message] = Message::events();
+    message.send(&db).await;
+    // The service recovered the row before it was upgraded.
+    db.execute("UPDATE wh_outbox SET envelope_type = 'recovered', scope = NULL, is_event = false").await;
+    let mut worker = Worker::start(&db).await;
+    let letter = worker.dead_letter(WorkTable::Outbox, message.id, None).await.unwrap();
+
+    done(&db, letter, &[]);
+
+    assert_eq!(message.identity_in(&db, "wh_outbox").await, Some(message.identity()));
+    assert_ne!(row(&db, "wh_outbox", "message_id", message.id).await["envelope_type"], "recovered");
+}
+
+async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) {
+    store_sibling(&db, MessageKind::Event).await;
+    let [message] = Message::events();
+    done(&db, message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await, &[]);
+    assert_eq!(message.identity_in(&db, "wh_inbox").await, Some(message.identity()));
+
+    // Without an aggregate id, the service makes the message a stream of its own.
+    let [alone] = Message::events();
+    let letter = alone.import(&db, BrokerImport::default()).await;
+    db.execute(&format!("UPDATE wh_dead_letters SET envelope = envelope #- '{{event_data,h,0,md}}' WHERE dead_letter_id = '{letter}'")).await;
+    done(&db, letter, &[]);
+    assert_eq!(alone.identity_in(&db, "wh_inbox").await.unwrap().stream_id, Some(alone.id));
+}
+
+async fn the_service_is_told_the_stream_of_an_import(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let [message] = Message::events();
+    let letter = message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await;
+    let as_imported = dead_letter(&db, letter).await;
+
+    assert_eq!(replay(&db, letter, &[]).expect_status(0).json()["data"][0]["code"], "handed-over");
+    Whizbang::new(&db).args(["undo", "--reason", "test", "--yes"]).run().expect_status(0);
+    assert_eq!(dead_letter(&db, letter).await, as_imported);
+
+    replay(&db, letter, &[]).expect_status(0);
+    worker.recover_due(10).await;
+    assert_eq!(message.identity_in(&db, "wh_inbox").await, Some(message.identity()));
+}
+
+async fn an_import_is_listed_under_the_type_of_its_message(db: TestDatabase) {
+    let [message] = Message::events();
+    let letter = message.import(&db, FROM_RABBITMQ_LAST_SUMMER).await.to_string();
+    let name = message.kind.type_name();
+    let stream = message.stream.to_string();
+
+    let commands: [&[&str]; 5] = [
+        &["dlq", "show", &letter],
+        &["dlq", "list", "--type", name],
+        &["dlq", "list", "--type", "Shop.Stock.*"],
+        &["dlq", "list", "--type", "*Reserved"],
+        &["dlq", "list", "--stream", &stream],
+    ];
+    for words in commands {
+        let shown =
+            &Whizbang::new(&db).args(words).args(["-o", "json"]).run().expect_status(0).json()["data"][0];
+        assert_eq!(
+            (&shown["message_type"], &shown["stream_id"]),
+            (&json!(name), &json!(stream)),
+            "{words:?}"
+        );
+    }
+}
+
+async fn an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag(db: TestDatabase) {
+    let mut worker = Worker::start(&db).await;
+    let mut letters = Vec::new();
+    let messages = [(); 3].map(|()| Message::new(MessageKind::EphemeralEvent, Uuid::now_v7(), 1));
+    for message in &messages {
+        db.insert(message.inbox_row()).await;
+        letters.push(worker.dead_letter(WorkTable::Inbox, message.id, None).await.unwrap());
+    }
+    // Only an event is refused for mixing ephemeral and permanent events in a stream.
+    db.execute("UPDATE wh_dead_letters SET failure_reason = 22").await;
+    if db.era() < Era::E {
+        db.execute("UPDATE wh_dead_letters SET failure_reason = 5").await;
+        db.execute(&format!(
+            "INSERT INTO wh_message_associations (message_type, association_type, target_name, service_name)
+             VALUES ('{}', 'perspective', 'Typing', 'orders')",
+            MessageKind::EphemeralEvent.type_name()
+        ))
+        .await;
+    }
+
+    refused(&db, letters[0], &[], "flags-lost");
+    done(&db, letters[0], &["--allow-lossy", OUT_OF_ORDER]);
+    // The row that was just replayed without its flags is no example.
+    refused(&db, letters[1], &[], "flags-lost");
+
+    store_sibling(&db, MessageKind::EphemeralEvent).await;
+    done(&db, letters[1], &[]);
+    assert_eq!(messages[1].identity_in(&db, "wh_inbox").await, Some(messages[1].identity()));
+}

@@ -1,0 +1,152 @@
+//! A message must not run while an earlier one of its stream is still a dead letter.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::{OUT_OF_ORDER, command, done, refused};
+use crate::support::command::Whizbang;
+use crate::support::data::{DeadLetter, WorkTable};
+use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::message::Message;
+use crate::support::row::Row;
+use crate::support::screens::Screens;
+use crate::{on_every_era, on_every_era_and_e};
+
+on_every_era_and_e!(a_filter_that_misses_the_first_event_replays_none);
+on_every_era!(
+    a_whole_stream_is_replayed_in_any_order_and_in_chunks,
+    a_dead_letter_that_was_given_up_holds_nothing_back,
+    the_service_is_not_handed_a_later_message_alone,
+    projections_and_received_events_wait_too,
+);
+
+/// Three events of a stream that were dead-lettered in order. The first has another error than the two behind it.
+async fn dead_stream(db: &TestDatabase) -> [Uuid; 3] {
+    let mut letters = Vec::new();
+    for message in Message::events::<3>() {
+        message.send(db).await;
+        let (reason, error) = match message.number {
+            1 => (3, "System.Text.Json.JsonException: bad total"),
+            _ => (2, "System.TimeoutException: no answer"),
+        };
+        let (letter, id) = (Uuid::now_v7(), message.id);
+        db.execute(&format!(
+            "SELECT move_to_dead_letters('{letter}', 'wh_outbox', '{id}', {reason}, '{error}', NULL, 'b1')"
+        ))
+        .await;
+        letters.push(letter);
+    }
+    letters.try_into().unwrap()
+}
+
+async fn outbox_rows(db: &TestDatabase) -> i64 {
+    db.scalar("SELECT count(*) FROM wh_outbox").await
+}
+
+fn change(db: &TestDatabase, words: &[&str]) -> Whizbang {
+    Whizbang::new(db).args(words).args(["--reason", "test", "--yes"])
+}
+
+async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {
+    let [first, ..] = dead_stream(&db).await;
+
+    let output = change(&db, &["replay", "--verdict", "retry"]).run().expect_status(6);
+    assert_eq!(
+        output.stdout.matches(&first.to_string()).count(),
+        2,
+        "both name the first: {}",
+        output.stdout
+    );
+    assert_eq!(outbox_rows(&db).await, 0);
+    Screens::new().add(&output);
+
+    change(&db, &["replay", "--verdict", "retry", OUT_OF_ORDER]).run().expect_status(0);
+    assert_eq!(outbox_rows(&db).await, 2);
+}
+
+async fn a_whole_stream_is_replayed_in_any_order_and_in_chunks(db: TestDatabase) {
+    let [first, second, third] = dead_stream(&db).await;
+    let report = command(&db, &[third, first], &[]).run().expect_status(3).json();
+    assert_eq!(report["data"][0]["code"], "out-of-order");
+    assert!(report["data"][0]["message"].as_str().unwrap().contains(&second.to_string()));
+    command(&db, &[third, second], &[]).run().expect_status(0);
+
+    dead_stream(&db).await;
+    command(&db, &[], &["--all", "--chunk", "1"]).run().expect_status(0);
+    assert_eq!(outbox_rows(&db).await, 6);
+}
+
+async fn a_dead_letter_that_was_given_up_holds_nothing_back(db: TestDatabase) {
+    let [first, second, _] = dead_stream(&db).await;
+    refused(&db, second, &[], "out-of-order");
+
+    change(&db, &["dlq", "give-up", &first.to_string()]).run().expect_status(0);
+    done(&db, second, &[]);
+}
+
+async fn the_service_is_not_handed_a_later_message_alone(db: TestDatabase) {
+    let [_, second, _] = dead_stream(&db).await;
+    change(&db, &["dlq", "hold", "--all"]).run().expect_status(0);
+
+    for verb in ["unhold", "retry-by-service"] {
+        let report =
+            change(&db, &["dlq", verb, &second.to_string(), "-o", "json"]).run().expect_status(6).json();
+        assert_eq!(report["data"][0]["code"], "out-of-order", "{verb}");
+    }
+    change(&db, &["dlq", "unhold", "--all"]).run().expect_status(0);
+}
+
+async fn projections_and_received_events_wait_too(db: TestDatabase) {
+    for table in [WorkTable::Inbox, WorkTable::Perspective] {
+        let mut letters = Vec::new();
+        let events = Message::events::<2>();
+        for event in &events {
+            db.insert(event.stored_event()).await;
+            let letter = table.dead_letter().source(event.id).event(event.id).stream(event.stream);
+            letters.push(db.insert(letter).await);
+        }
+        db.insert(Row::cursor(events[0].stream, None)).await;
+
+        refused(&db, letters[1], &[], "out-of-order");
+        command(&db, &letters, &[]).run().expect_status(0);
+    }
+}
+
+#[tokio::test]
+async fn a_preview_follows_a_stream_from_one_batch_to_the_next() {
+    let db = TestDatabase::new(Era::C).await;
+    let template = db.insert(DeadLetter::perspective()).await;
+    db.execute(&format!(
+        "INSERT INTO wh_event_store (event_id, stream_id, aggregate_id, aggregate_type, event_type, version)
+         SELECT ('0190a000-0000-7000-8000-' || lpad(n::text, 12, '0'))::uuid, d.stream_id, d.stream_id, 'A', 'A', n
+         FROM wh_dead_letters AS d, generate_series(1, 600) AS n;
+         INSERT INTO wh_event_body (event_id, event_data, metadata) SELECT event_id, '{{}}', '{{}}' FROM wh_event_store;
+         INSERT INTO wh_dead_letters (dead_letter_id, source_table, source_id, stream_id, message_type, perspective_name, envelope,
+                                      failure_reason, attempts_when_dlq, generation)
+         SELECT gen_random_uuid(), d.source_table, gen_random_uuid(), d.stream_id, d.message_type, d.perspective_name,
+                d.envelope || jsonb_build_object('event_id', e.event_id), 5, 10, 'b1'
+         FROM wh_dead_letters AS d, wh_event_store AS e;
+         DELETE FROM wh_dead_letters WHERE dead_letter_id = '{template}'"
+    ))
+    .await;
+    let stream: Uuid = db.scalar("SELECT stream_id FROM wh_event_store LIMIT 1").await;
+    db.insert(Row::cursor(stream, None)).await;
+
+    let summary = command(&db, &[], &["--all", "--dry-run"]).run().expect_status(0).json()["summary"].clone();
+    assert_eq!(summary["matched"], 600);
+    assert_eq!(summary["ready"], summary["judged"]);
+}
+
+#[tokio::test]
+async fn an_item_that_the_server_refuses_keeps_its_followers_back() {
+    let db = TestDatabase::new(Era::C).await;
+    let [first, second, third] = dead_stream(&db).await;
+    db.execute("ALTER TABLE wh_outbox ADD CHECK (event_data #>> '{p,n}' <> '2')").await;
+
+    let report = command(&db, &[third, second, first], &[]).run().expect_status(3).json();
+    let results: Vec<&Value> =
+        report["data"].as_array().unwrap().iter().map(|item| &item["result"]).collect();
+    assert_eq!(json!(results), json!(["skipped", "failed", "done"]));
+    assert_eq!(report["data"][0]["code"], "out-of-order");
+}

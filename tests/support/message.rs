@@ -1,0 +1,159 @@
+//! A message as its sender made it, and the ways in which it reaches a service.
+
+use serde_json::{Value, json};
+use uuid::Uuid;
+
+use super::database::TestDatabase;
+use super::era::Era;
+use super::row::Row;
+
+/// The service that received messages come from.
+pub const ORIGIN: Uuid = Uuid::from_u128(0x5e71ce);
+const EPHEMERAL: i32 = 8;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum MessageKind {
+    Event,
+    EphemeralEvent,
+    Command,
+}
+
+impl MessageKind {
+    /// The simulated service tells the kinds by the endings of these names.
+    pub fn type_name(self) -> &'static str {
+        match self {
+            Self::Event => "Shop.Stock.StockReserved, Shop.Stock",
+            Self::EphemeralEvent => "Shop.Stock.TypingSignal, Shop.Stock",
+            Self::Command => "Shop.Stock.ReserveCommand, Shop.Stock",
+        }
+    }
+}
+
+/// What a message must still have when it arrives.
+#[derive(Clone, Debug, PartialEq, Eq, sqlx::FromRow)]
+pub struct Identity {
+    pub message_type: String,
+    pub stream_id: Option<Uuid>,
+    pub tenant: Option<String>,
+    pub is_event: bool,
+    pub flags: i32,
+}
+
+/// How a broker's dead letter was imported (facts §1.9).
+#[derive(Clone, Copy, Debug, Default)]
+pub struct BrokerImport {
+    /// Only a message with a session has a stream.
+    pub has_session: bool,
+    /// Older imports have the type of the envelope.
+    pub has_envelope_type: bool,
+}
+
+#[derive(Clone, Debug)]
+pub struct Message {
+    pub id: Uuid,
+    pub kind: MessageKind,
+    pub stream: Uuid,
+    /// Its place in the stream, from 1.
+    pub number: i32,
+    /// Whether the envelope has the sender's commit sequence.
+    pub is_sequenced: bool,
+}
+
+impl Message {
+    /// Messages that are made one after another get ascending ids.
+    pub fn new(kind: MessageKind, stream: Uuid, number: i32) -> Self {
+        Self { id: Uuid::now_v7(), kind, stream, number, is_sequenced: false }
+    }
+
+    /// The first events of a new stream.
+    pub fn events<const N: usize>() -> [Self; N] {
+        let stream = Uuid::now_v7();
+        let mut numbers = 1..;
+        std::array::from_fn(|_| Self::new(MessageKind::Event, stream, numbers.next().unwrap()))
+    }
+
+    pub fn is_event(&self) -> bool {
+        self.kind != MessageKind::Command
+    }
+
+    pub fn identity(&self) -> Identity {
+        Identity {
+            message_type: self.kind.type_name().to_owned(),
+            stream_id: Some(self.stream),
+            tenant: Some("acme".to_owned()),
+            is_event: self.is_event(),
+            flags: if self.kind == MessageKind::EphemeralEvent { EPHEMERAL } else { 0 },
+        }
+    }
+
+    /// The identity of its row in `table`, if it has one.
+    pub async fn identity_in(&self, db: &TestDatabase, table: &str) -> Option<Identity> {
+        let sql = format!(
+            "SELECT message_type::text, stream_id, scope ->> 't' AS tenant, is_event, flags FROM {table} WHERE message_id = $1"
+        );
+        let query = sqlx::query_as(sqlx::AssertSqlSafe(sql)).bind(self.id);
+        query.fetch_optional(&mut db.connect().await).await.unwrap()
+    }
+
+    /// See facts §3.6.
+    fn envelope(&self) -> Value {
+        let hop = json!({"md": {"AggregateId": self.stream}, "sc": {"v": {"Sc": {"t": "acme"}}}});
+        let mut envelope = json!({"id": self.id, "p": {"n": self.number}, "h": [hop], "sid": ORIGIN});
+        if self.is_sequenced {
+            envelope["sseq"] = json!(self.number);
+        }
+        envelope
+    }
+
+    /// Fills in a work row or a stored event.
+    fn fill(&self, row: Row) -> Row {
+        let Identity { message_type, is_event, flags, .. } = self.identity();
+        let row = row.id(self.id).stream(self.stream).message_type(&message_type).scope(json!({"t": "acme"}));
+        row.set("is_event", json!(is_event)).set("flags", json!(flags))
+    }
+
+    pub fn stored_event(&self) -> Row {
+        self.fill(Row::stored_event(self.stream, self.number))
+    }
+
+    /// Puts it into the outbox, and into the event store if it is an event.
+    pub async fn send(&self, db: &TestDatabase) {
+        if self.is_event() {
+            db.insert(self.stored_event()).await;
+        }
+        db.insert(self.fill(Row::outbox()).body(self.envelope()).at("0s")).await;
+    }
+
+    /// Its row as it arrives in the inbox, where an event is not stored until it is claimed.
+    pub fn inbox_row(&self) -> Row {
+        let sequence = if self.is_sequenced { self.number } else { 0 };
+        self.fill(Row::inbox())
+            .body(self.envelope())
+            .unstored()
+            .set("source_commit_sequence", json!(sequence))
+    }
+
+    /// Imports it from a broker's dead-letter queue, and returns the id of the dead letter.
+    pub async fn import(&self, db: &TestDatabase, how: BrokerImport) -> Uuid {
+        assert!(db.era() >= Era::C, "era B imports nothing");
+
+        let name = self.kind.type_name();
+        let message_type = if how.has_envelope_type {
+            format!("Whizbang.Core.Observability.MessageEnvelope`1[[{name}]], Whizbang.Core")
+        } else {
+            name.to_owned()
+        };
+
+        let dead_letter = Uuid::now_v7();
+        sqlx::query("SELECT wh_import_dead_letter($1, $2, $3, $4, 'stock', $5, 'MaxDeliveryCountExceeded', NULL, now(), 10, NULL, 'g1')")
+            .bind(dead_letter)
+            .bind(self.id)
+            .bind(how.has_session.then_some(self.stream))
+            .bind(message_type)
+            .bind(self.envelope().to_string())
+            .execute(&mut db.connect().await)
+            .await
+            .unwrap();
+        dead_letter
+    }
+}
