@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use super::database::SCHEMA;
+
 /// A release, named after its commit because the first two both call themselves 0.1.0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Release(&'static str);
@@ -9,7 +11,8 @@ pub struct Release(&'static str);
 impl Release {
     pub const FIRST: Self = Self("130171d");
     pub const SECOND: Self = Self("1f0b279");
-    pub const ALL: [Self; 2] = [Self::FIRST, Self::SECOND];
+    pub const THIRD: Self = Self("c641d06");
+    pub const ALL: [Self; 3] = [Self::FIRST, Self::SECOND, Self::THIRD];
 
     pub fn commit(self) -> &'static str {
         self.0
@@ -22,5 +25,25 @@ impl Release {
     pub fn read(self, file: &str) -> String {
         let path = self.path(file);
         std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+    }
+
+    /// The grants in `file`, for `role` and the schema of the test databases.
+    ///
+    /// They were printed for the demo. Those on its application's tables are left out.
+    pub fn grants(self, file: &str, role: &str) -> String {
+        let is_on_application_table = |line: &&str| {
+            let table = line.split_once("ON TABLE orders.").map(|(_, table)| table);
+            table.is_some_and(|table| !table.starts_with("wh_") || table.starts_with("wh_per_"))
+        };
+        let printed = self.read(file);
+        let lines: Vec<&str> = printed.lines().filter(|line| !is_on_application_table(line)).collect();
+
+        let mut grants = lines.join("\n");
+        grants = grants.replace(" orders ", &format!(" {SCHEMA} "));
+        grants = grants.replace(" orders.", &format!(" {SCHEMA}."));
+        for name in ["oncall", "monitor", "approver"] {
+            grants = grants.replace(&format!("\"{name}\""), role);
+        }
+        grants
     }
 }

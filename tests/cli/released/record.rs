@@ -20,6 +20,11 @@ macro_rules! on_every_release {
             async fn release_1f0b279() {
                 super::$name(super::Fixture::open(&super::recorded::SECOND).await).await;
             }
+
+            #[tokio::test]
+            async fn release_c641d06() {
+                super::$name(super::Fixture::open(&super::recorded::THIRD).await).await;
+            }
         })+
     };
 }
@@ -113,7 +118,7 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
         }
     }
     assert_eq!(rows(&listed)[0]["actor"], "maria@oncall-2");
-    assert_eq!(rows(&listed)[1]["ticket"], recorded.ticket_of_promote);
+    assert_eq!(rows(&listed)[1]["ticket"], json!(recorded.ticket_of_promote));
     for (row, (id, .., expected)) in rows(&shown).iter().zip(recorded.operations) {
         assert_eq!(row["items"].as_array().unwrap().len() as u64, expected[0], "{id}");
         let mut progress = *expected;
@@ -132,7 +137,8 @@ async fn what_was_recorded_is_shown_and_verified(fixture: Fixture) {
 
     let timeline = rows(&read(&["message", "show", recorded.message]))[0]["timeline"].clone();
     let by = timeline.as_array().unwrap().iter().filter(|entry| entry["what"] == "operator");
-    assert_eq!(by.map(|entry| &entry["id"]).collect::<Vec<_>>(), ids[..2]);
+    let history: Vec<_> = recorded.history_of_message.iter().map(|&index| ids[index]).collect();
+    assert_eq!(by.map(|entry| &entry["id"]).collect::<Vec<_>>(), history);
 }
 
 async fn a_repaired_saga_shows_its_repair_and_is_not_repaired_again(fixture: Fixture) {
@@ -166,7 +172,7 @@ async fn a_kept_plan_is_applied(fixture: Fixture) {
         plan.id,
         fixture.db.era().status_once_back()
     );
-    assert_eq!(fixture.db.scalar::<i64>(&back).await, 3);
+    assert_eq!(fixture.db.scalar::<i64>(&back).await, plan.in_outbox);
     fixture.assert_chain_is_whole();
 }
 
@@ -200,4 +206,19 @@ async fn operations_are_undone_to_the_last_column(fixture: Fixture) {
         assert_eq!(fixture.row_counts().await, rows, "{operation}");
     }
     fixture.assert_chain_is_whole();
+}
+
+#[tokio::test]
+async fn a_finished_request_keeps_its_reply_and_its_requester() {
+    let fixture = Fixture::open(&recorded::THIRD).await;
+    let requests = "SELECT jsonb_agg(r) FROM whizbang_operator.requests AS r";
+    let before: Value = fixture.db.scalar(requests).await;
+    assert_eq!(before[0]["state"], "finished");
+
+    fixture.migrate();
+
+    assert_eq!(fixture.db.scalar::<Value>(requests).await, before);
+    let operation = before[0]["operation_id"].as_str().unwrap();
+    let shown = fixture.run(&["audit", "show", operation]).expect_status(0);
+    assert_eq!(column(&shown, "database_role"), ["rota"]);
 }

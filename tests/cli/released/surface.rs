@@ -55,7 +55,7 @@ fn broken(release: Release, program: Command) -> Vec<String> {
 
 #[test]
 fn every_command_flag_and_value_is_still_taken() {
-    assert_eq!(Release::ALL.map(|release| offered(release).len()), [93, 104]);
+    assert_eq!(Release::ALL.map(|release| offered(release).len()), [93, 104, 103]);
     for release in Release::ALL {
         assert_eq!(broken(release, Cli::whole()), Vec::<String>::new(), "{release:?}");
     }

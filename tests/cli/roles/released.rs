@@ -1,5 +1,6 @@
 //! A role with the grants that a release printed keeps working on the newest schema.
 
+use serde_json::Value;
 use uuid::Uuid;
 use whizbang::testing::whizbang_schema::Shape;
 
@@ -15,12 +16,7 @@ use crate::support::template;
 
 async fn granted_by<'a>(db: &'a TestDatabase, release: Release, file: &str) -> Role<'a> {
     let role = Role::without_grants(db, "").await;
-    let mut grants = release.read(file).replace(" orders ", &format!(" {SCHEMA} "));
-    grants = grants.replace(" orders.", &format!(" {SCHEMA}."));
-    for name in ["oncall", "monitor", "approver"] {
-        grants = grants.replace(&format!("\"{name}\""), &role.name);
-    }
-    db.psql(&grants).expect_status(0);
+    db.psql(&release.grants(file, &role.name)).expect_status(0);
     // By PostgreSQL's default, everyone may execute the functions that a deploy adds. The releases relied on that
     // default for `audit verify` too.
     db.execute(&format!(
@@ -114,6 +110,15 @@ async fn an_operator_of_1f0b279_keeps_working() {
 }
 
 #[tokio::test]
+async fn an_operator_of_c641d06_keeps_working() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let role = granted_by(&db, Release::THIRD, "grants-operator.sql").await;
+    reads_work(&role).await;
+    assert_eq!(changes_work(&role, &CHANGES).await, [0; 6]);
+    assert_eq!(role.complaints(), [] as [Value; 0]);
+}
+
+#[tokio::test]
 async fn a_reader_of_1f0b279_keeps_working() {
     let db = TestDatabase::new(Era::EPlus).await;
     let role = granted_by(&db, Release::SECOND, "grants-reader.sql").await;
@@ -122,14 +127,31 @@ async fn a_reader_of_1f0b279_keeps_working() {
 }
 
 #[tokio::test]
+async fn a_reader_of_c641d06_keeps_working() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let role = granted_by(&db, Release::THIRD, "grants-reader.sql").await;
+    reads_work(&role).await;
+    assert_eq!(role.complaints(), [] as [Value; 0]);
+}
+
+#[tokio::test]
 async fn an_approver_of_1f0b279_keeps_working() {
+    an_approver_keeps_working(Release::SECOND).await;
+}
+
+#[tokio::test]
+async fn an_approver_of_c641d06_keeps_working() {
+    an_approver_keeps_working(Release::THIRD).await;
+}
+
+async fn an_approver_keeps_working(release: Release) {
     let db = TestDatabase::new(Era::EPlus).await;
     db.execute("INSERT INTO whizbang_operator.policy (action, over_items) VALUES ('hold', 0)").await;
     db.insert(DeadLetter::outbox()).await;
-    let operator = granted_by(&db, Release::SECOND, "grants-operator.sql").await;
+    let operator = granted_by(&db, release, "grants-operator.sql").await;
     let planned = operator.change(&["dlq", "hold", "--all"]).expect_status(5).json();
     let operation = planned["summary"]["operation_id"].as_str().unwrap();
-    let approver = granted_by(&db, Release::SECOND, "grants-approver.sql").await;
+    let approver = granted_by(&db, release, "grants-approver.sql").await;
     approver.change(&["operation", "approve", operation]).expect_status(0);
     assert_eq!(
         operator.change(&["operation", "apply", operation]).expect_status(0).json()["summary"]["done"],
