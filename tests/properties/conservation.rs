@@ -7,11 +7,10 @@ use std::time::Duration;
 
 use nix::sys::signal::Signal;
 use proptest::prelude::*;
-use proptest::strategy::ValueTree;
-use proptest::test_runner::{Config, TestRunner};
 use uuid::Uuid;
 
 use crate::on_every_era_and_e;
+use crate::seeds::{generate, seeds};
 use crate::support::command::Whizbang;
 use crate::support::data::WorkTable;
 use crate::support::database::TestDatabase;
@@ -24,8 +23,7 @@ const STREAMS: usize = 2;
 /// The index of one extra message. It is a scheduled message that must run only once, and has its own stream.
 const OCCURRENCE: usize = MESSAGES;
 /// The number of random runs for each era, and of steps in a run. Both are small because most steps start a process.
-/// Each run has a different seed.
-const RUNS: u32 = 4;
+const RUNS: u64 = 4;
 const STEPS: usize = 14;
 
 #[derive(Clone, Debug)]
@@ -183,10 +181,8 @@ pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
 }
 
 async fn every_message_is_in_one_place(db: TestDatabase) {
-    let mut runner = TestRunner::new(Config::default());
-    for _ in 0..RUNS {
-        let run = steps().new_tree(&mut runner).unwrap().current();
-        walk(&db, run).await;
+    for seed in seeds(RUNS) {
+        walk(&db, generate(steps(), seed)).await;
     }
 }
 

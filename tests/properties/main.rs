@@ -4,7 +4,9 @@
 mod architecture;
 mod conservation;
 mod counts;
+mod delivery;
 mod harness;
+mod seeds;
 mod storm;
 #[allow(dead_code)]
 #[path = "../support/mod.rs"]

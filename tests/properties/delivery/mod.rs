@@ -1,0 +1,34 @@
+//! A model-based test of how the messages arrive that whizbang requeues.
+//!
+//! 1. Without `--allow-out-of-order`, no event runs out of order where the database shows evidence of it.
+//! 2. Without `--allow-lossy`, a message arrives with the type, stream, tenant and flags that it was sent with.
+//!
+//! The simulated service has the inbox chain, imports from a broker, streams that refuse events, and the recovery of its
+//! era. Where the service itself reorders or damages a message, whizbang is not to blame.
+
+mod model;
+mod scenario;
+
+use self::model::Model;
+use self::scenario::scenario;
+use crate::on_every_era_and_e;
+use crate::seeds::{generate, seeds};
+use crate::support::database::TestDatabase;
+
+/// The number of scenarios for each era. It is small because most steps start a process.
+const RUNS: u64 = 4;
+
+on_every_era_and_e!(requeued_messages_arrive_in_order_and_whole);
+
+async fn requeued_messages_arrive_in_order_and_whole(db: TestDatabase) {
+    let mut requeued = 0;
+    for seed in seeds(RUNS) {
+        let scenario = generate(scenario(), seed);
+        let mut model = Model::start(&db, &scenario, seed).await;
+        for step in &scenario.steps {
+            model.take(step).await;
+        }
+        requeued += model.finish().await;
+    }
+    assert!(requeued > 0, "no scenario requeued a message, so nothing was tested");
+}

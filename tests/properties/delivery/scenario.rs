@@ -1,0 +1,127 @@
+//! Random scenarios: a few streams, and what the service and the operators do to them.
+
+use proptest::prelude::*;
+use proptest::sample::select;
+
+use crate::support::data::WorkTable;
+use crate::support::message::{BrokerImport, MessageKind};
+
+/// The number of messages in a scenario. It is small, so that the steps often meet the same one.
+pub const MESSAGES: usize = 4;
+const STEPS: usize = 10;
+
+/// One stream in one work table.
+#[derive(Clone, Debug)]
+pub struct Scenario {
+    pub table: WorkTable,
+    pub messages: Vec<Arrival>,
+    /// Whether received messages have their origin's commit sequence.
+    pub is_sequenced: bool,
+    pub steps: Vec<Step>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Arrival {
+    pub kind: MessageKind,
+    /// Set if a received message comes from the broker's dead-letter queue.
+    pub import: Option<BrokerImport>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum Step {
+    Promote {
+        message: usize,
+        with_followers: bool,
+    },
+    Park {
+        message: usize,
+    },
+    Unpark {
+        message: usize,
+    },
+    GiveUp {
+        message: usize,
+    },
+    Replay {
+        selection: Selection,
+        allow: Overrides,
+    },
+    /// Undoes one of the earlier changes, counting from the last.
+    Undo {
+        back: usize,
+    },
+    /// The service claims what it can, and these messages fail for good. The others succeed, or fail once.
+    Work {
+        fatal: [bool; MESSAGES],
+        others_succeed: bool,
+    },
+    /// The service recovers the dead letters that are due.
+    Recovery,
+    /// Retries become due, leases expire, and maintenance deletes finished rows.
+    TimePasses,
+    /// The service stops, or starts again.
+    Restart,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub enum Selection {
+    Ids([bool; MESSAGES]),
+    Filter { chunk: u32 },
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Overrides {
+    pub out_of_order: bool,
+    pub lossy: bool,
+}
+
+pub fn scenario() -> impl Strategy<Value = Scenario> {
+    let table = select(vec![WorkTable::Outbox, WorkTable::Inbox, WorkTable::Inbox, WorkTable::Perspective]);
+    let messages = prop::collection::vec(arrival(), MESSAGES);
+    let steps = (prop::collection::vec(failure(), 2), prop::collection::vec(step(), STEPS));
+
+    (table, messages, any::<bool>(), steps).prop_map(|(table, messages, is_sequenced, (failures, steps))| {
+        Scenario { table, messages, is_sequenced, steps: [failures, steps].concat() }
+    })
+}
+
+fn arrival() -> impl Strategy<Value = Arrival> {
+    let kind = prop_oneof![
+        6 => Just(MessageKind::Event),
+        1 => Just(MessageKind::EphemeralEvent),
+        1 => Just(MessageKind::Command),
+    ];
+    let import = any::<(bool, bool)>()
+        .prop_map(|(has_session, has_envelope_type)| BrokerImport { has_session, has_envelope_type });
+    (kind, prop::option::weighted(0.3, import)).prop_map(|(kind, import)| Arrival { kind, import })
+}
+
+/// A step that is likely to make dead letters.
+fn failure() -> impl Strategy<Value = Step> {
+    let promote = (0..MESSAGES, prop::bool::weighted(0.3))
+        .prop_map(|(message, with_followers)| Step::Promote { message, with_followers });
+    let work = any::<([bool; MESSAGES], bool)>()
+        .prop_map(|(fatal, others_succeed)| Step::Work { fatal, others_succeed });
+    prop_oneof![3 => promote, 2 => work]
+}
+
+fn step() -> impl Strategy<Value = Step> {
+    let selection = prop_oneof![
+        any::<[bool; MESSAGES]>().prop_map(Selection::Ids),
+        select(vec![1, 500]).prop_map(|chunk| Selection::Filter { chunk }),
+    ];
+    let allow = (prop::bool::weighted(0.2), prop::bool::weighted(0.2))
+        .prop_map(|(out_of_order, lossy)| Overrides { out_of_order, lossy });
+
+    prop_oneof![
+        7 => failure(),
+        7 => (selection, allow).prop_map(|(selection, allow)| Step::Replay { selection, allow }),
+        3 => (0..3_usize).prop_map(|back| Step::Undo { back }),
+        1 => (0..MESSAGES).prop_map(|message| Step::Park { message }),
+        1 => (0..MESSAGES).prop_map(|message| Step::Unpark { message }),
+        1 => (0..MESSAGES).prop_map(|message| Step::GiveUp { message }),
+        2 => Just(Step::Recovery),
+        2 => Just(Step::TimePasses),
+        1 => Just(Step::Restart),
+    ]
+}
