@@ -73,6 +73,8 @@ async fn a_new_rule_of_the_policy_applies_to_a_stored_plan() {
         |words: &[&str]| Whizbang::new(&db).by_owner().args(words).args(["--reason", "test", "--yes"]).run();
     owner(&["policy", "set", "hold", "--over", "1"]).expect_status(0);
 
+    assert_eq!(ids(&listed(&db, &["--state", "awaiting-approval"])), json!([plan]));
+    Whizbang::new(&db).args(["audit", "verify"]).run().expect_status(0);
     run_as(&db, "ann", &["operation", "apply", &plan]).expect_status(5);
     assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters WHERE recovery_status = 2").await, 0);
 

@@ -4,8 +4,17 @@
 -- $12 newest first  $13 only, or all but, unattended runs that changed nothing (null: both)
 -- $14 let the actors take turns, so that a busy one doesn't use up the limit
 WITH selected AS NOT MATERIALIZED (
-    SELECT o.*
+    SELECT o.*, current.state AS current_state
     FROM dated_operations AS o
+    CROSS JOIN LATERAL (
+        -- A new rule of the policy asks for approval without changing the recorded state.
+        SELECT CASE
+            WHEN o.state = 'planned' AND o.glass_broken_at IS NULL AND (
+                SELECT a.decision IS NULL FROM whizbang_operator.approvals AS a WHERE a.operation_id = o.operation_id
+            ) THEN 'awaiting-approval'
+            ELSE o.state
+        END
+    ) AS current (state)
     WHERE ($1::timestamptz IS NULL
            OR CASE WHEN $12 THEN (o.ran_at, o.operation_id) < ($1, $2) ELSE (o.ran_at, o.operation_id) > ($1, $2) END)
       AND ($4::text[] IS NULL OR o.service = ANY ($4))
@@ -26,7 +35,7 @@ WITH selected AS NOT MATERIALIZED (
           UNION SELECT l.operation_id FROM whizbang_operator.operations AS l WHERE l.action = 'look' AND l.selection -> 'ids' ? $9::text
       )))
       AND ($10::text IS NULL OR o.ticket LIKE $10)
-      AND ($11::text[] IS NULL OR o.state = ANY ($11))
+      AND ($11::text[] IS NULL OR current.state = ANY ($11))
       AND ($13::boolean IS NULL OR $13 = (
           o.state IN ('settled', 'refused') AND o.failed = 0 AND o.action <> 'look' AND CASE
               -- The items of a runbook are its steps.
@@ -49,12 +58,11 @@ WITH selected AS NOT MATERIALIZED (
         SELECT true FROM plan_applications AS a WHERE a.operation_id = o.operation_id AND a.recorded_at >= $5 LIMIT 1
     ))
 )
-SELECT o.operation_id, o.action, o.service, o.state, o.actor, o.os_user, o.host, o.database_role, o.reason, o.ticket,
+SELECT o.operation_id, o.action, o.service, o.current_state AS state, o.actor, o.os_user, o.host, o.database_role, o.reason, o.ticket,
        o.selection, o.parameters, o.argv, o.tool_version, o.era, o.started_at, o.settled_at,
        o.matched, o.done, o.skipped, o.failed, o.pending, o.error,
        o.applied_at, o.applied_by, o.applied_by_role,
-       -- An older schema of ours has no such column.
-       (to_jsonb(o) ->> 'glass_broken_at')::timestamptz AS glass_broken_at,
+       o.glass_broken_at,
        (SELECT sum(u.done)::bigint FROM whizbang_operator.operations AS u
         WHERE u.action = 'undo' AND u.parameters ->> 'operation' = o.operation_id::text AND u.done > 0) AS undone,
        -- A look has no items.
