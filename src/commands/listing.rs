@@ -199,6 +199,27 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &mut L, flags: &PageF
     Ok(flags.status(context, page.count))
 }
 
+/// Visits every row of a list, without printing any.
+pub async fn for_each<L: List>(
+    context: &mut Context<'_>,
+    list: &mut L,
+    mut visit: impl FnMut(&L::Row),
+) -> Result<()> {
+    let shown = context.console.layout().shown(list.kind())?;
+    let mut after = None;
+    loop {
+        let rows = fetch(&mut context.store, list, after.as_ref(), "", L::PORTION, &shown).await?;
+        rows.iter().map(|(_, row)| row).filter(|row| list.keep(row)).for_each(&mut visit);
+
+        match rows.last() {
+            Some((service, row)) if rows.len() as u64 > L::PORTION => {
+                after = Some((list.key(row), service.clone()))
+            }
+            _ => return Ok(()),
+        }
+    }
+}
+
 /// The cells of a row that could not be read: its service, its id and what else is known.
 pub fn placeholder<R>(
     kind: &Kind<R>,

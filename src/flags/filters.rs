@@ -21,6 +21,7 @@ use crate::domain::tools::ids::parse_uuid;
 use crate::domain::tools::json_path::WhereClause;
 use crate::error::{Error, Result};
 use crate::settings::Settings;
+use crate::ui::Console;
 
 // Filters shared by dead letters and work rows. Different flags combine with AND, repeated values with OR.
 #[derive(Args, Clone, Debug)]
@@ -145,6 +146,13 @@ impl MessageFlags {
         let Some(flag) = self.empty_flag() else { return Ok(()) };
         Err(Error::usage(format!("`{flag}` is empty, so it would match every error"))
             .hint("check the variable that supplies the text, or leave out the flag"))
+    }
+
+    /// A list only warns about an empty text, because it changes nothing by itself.
+    pub fn warn_of_empty_text(&self, console: &mut Console) {
+        if let Some(flag) = self.empty_flag() {
+            console.warn(&format!("`{flag}` is empty, so it matches every error"));
+        }
     }
 
     fn filter(self, settings: &Settings) -> Result<MessageFilter> {

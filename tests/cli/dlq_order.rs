@@ -41,6 +41,22 @@ fn pages(db: &TestDatabase, flags: &[&str], mut cursor: Option<String>) -> Value
     }
 }
 
+#[tokio::test]
+async fn a_new_match_beyond_the_first_page_is_reported() {
+    let db = TestDatabase::new(Era::C).await;
+    let old = db.insert(DeadLetter::outbox().at("-2days")).await;
+    db.insert(DeadLetter::outbox().status(2)).await;
+    let watch =
+        Whizbang::new(&db).args(["dlq", "list", "--status", "held", "--limit", "1", "--fail-if-new", "seen"]);
+    watch.run().expect_status(12);
+
+    db.execute("UPDATE wh_dead_letters SET recovery_status = 2").await;
+
+    let output = watch.run().expect_status(12);
+    assert!(output.stderr.contains(&old.to_string()), "{}", output.stderr);
+    watch.run().expect_status(0);
+}
+
 async fn a_new_dead_letter_comes_before_old_ones_with_random_ids(db: TestDatabase) {
     let mut ids = old_letters(&db, 4).await;
     let watch = Whizbang::new(&db).args(["dlq", "list", "--limit", "2", "--fail-if-new", "seen"]);

@@ -49,17 +49,32 @@ impl List {
                 .hint("use `--fail-if-found`, or run each `--profile` separately with its own file"));
         }
         if self.fail_if_new.is_some() && (self.sort == TimeOrder::Oldest || self.page.after.is_some()) {
-            return Err(Error::usage("`--fail-if-new` only checks the newest dead letters")
-                .hint("remove `--sort` and `--after`; raise `--limit` to check more"));
+            return Err(Error::usage("`--fail-if-new` lists the newest dead letters first")
+                .hint("remove `--sort` and `--after`"));
         }
+        self.filter.messages.warn_of_empty_text(context.console);
+
         let typed = self.filter.typed(&[]);
         let filter = self.filter.filter(&context.settings)?;
         let mut list = DeadLetters { filter, order: self.sort, typed, shown: Vec::new() };
         let status = listing::run(context, &mut list, &self.page).await?;
         let Some(file) = self.fail_if_new else { return Ok(status) };
-        let shown = list.shown;
-        let all = self.page.after.is_none() && (shown.len() as u64) < self.page.limit;
-        Ok(if reported::any_new(&file, &shown, all)? { ExitStatus::Found } else { status })
+
+        let shown = std::mem::take(&mut list.shown);
+        let mut matches = shown.clone();
+        if shown.len() as u64 == self.page.limit {
+            listing::for_each(context, &mut list, |(position, _)| matches.push(position.id)).await?;
+        }
+
+        let mut new = reported::record(&file, &matches)?;
+        let status = if new.is_empty() { status } else { ExitStatus::Found };
+        for id in &shown {
+            new.remove(id);
+        }
+        if let Some(example) = new.first() {
+            context.console.warn(&format!("new dead letters not shown: {}, such as {example}", new.len()));
+        }
+        Ok(status)
     }
 }
 

@@ -12,21 +12,16 @@ use crate::error::{Error, ExitStatus, Result};
 use crate::input::limits::{MESSAGE_BYTES, read_file};
 use crate::ui::Destination;
 
-/// Adds `found` to the file, and returns whether any of them was new.
+/// Replaces the dead letters in the file with `found`, and returns those that it didn't have.
 ///
-/// `all` says that `found` is complete, so the file can forget dead letters that are gone. A file that cannot be read
-/// or written is an error, because a dead letter might otherwise go unreported.
-pub fn any_new(file: &Path, found: &[Uuid], all: bool) -> Result<bool> {
+/// A file that cannot be read or written is an error, because a dead letter might otherwise go unreported.
+pub fn record(file: &Path, found: &[Uuid]) -> Result<BTreeSet<Uuid>> {
     let known = read(file).map_err(|cause| file_error("read", file, cause))?;
-    let mut reported: BTreeSet<Uuid> = found.iter().copied().collect();
-    let any_new = !reported.is_subset(&known);
-    if !all {
-        reported.extend(&known);
+    let found: BTreeSet<Uuid> = found.iter().copied().collect();
+    if found != known {
+        write(file, &found).map_err(|cause| file_error("write", file, cause))?;
     }
-    if reported != known {
-        write(file, &reported).map_err(|cause| file_error("write", file, cause))?;
-    }
-    Ok(any_new)
+    Ok(&found - &known)
 }
 
 fn read(file: &Path) -> io::Result<BTreeSet<Uuid>> {
@@ -67,9 +62,9 @@ mod tests {
         std::os::unix::fs::symlink("real", &link).unwrap();
         nix::unistd::mkfifo(&pipe, nix::sys::stat::Mode::S_IRWXU).unwrap();
         let found = [Uuid::from_u128(1)];
-        assert!(any_new(&link, &found, true).unwrap());
-        assert!(link.is_symlink() && !any_new(&real, &found, true).unwrap());
-        assert!(any_new(&pipe, &found, true).is_err());
+        assert_eq!(record(&link, &found).unwrap(), found.into());
+        assert!(link.is_symlink() && record(&real, &found).unwrap().is_empty());
+        assert!(record(&pipe, &found).is_err());
     }
 
     #[test]
@@ -77,13 +72,12 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("reported");
         let [a, b] = [Uuid::from_u128(1), Uuid::from_u128(2)];
-        let any_new = |found: &[Uuid], all| any_new(&file, found, all).unwrap();
-        assert!(any_new(&[a], true));
-        assert!(!any_new(&[a], true));
-        assert!(any_new(&[b], false), "another one, and perhaps the first beyond the page");
-        assert!(!any_new(&[a, b], true));
-        assert!(!any_new(&[], true));
-        assert!(any_new(&[a], true), "it was gone in between");
+        let new = |found: &[Uuid]| Vec::from_iter(record(&file, found).unwrap());
+
+        assert_eq!(new(&[a]), [a]);
+        assert_eq!(new(&[a, b]), [b]);
+        assert!(new(&[b]).is_empty());
+        assert_eq!(new(&[a, b]), [a], "it was gone in between");
     }
 
     #[test]
@@ -91,7 +85,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("notes.txt");
         fs::write(&file, "not ours\n").unwrap();
-        assert!(any_new(&file, &[Uuid::from_u128(1)], true).is_err());
+        assert!(record(&file, &[Uuid::from_u128(1)]).is_err());
         assert_eq!(fs::read_to_string(&file).unwrap(), "not ours\n");
     }
 }

@@ -52,6 +52,8 @@ pub struct List {
 
 impl List {
     pub async fn run(self, context: &mut Context<'_>) -> Result<ExitStatus> {
+        self.filter.messages.warn_of_empty_text(context.console);
+
         let mut selection = self.filter.typed(&[]);
         let mut filter = self.filter.filter(&context.settings)?;
         // Earlier failures of the same message count too, so `--by-signature` sets no minimum of attempts.
