@@ -9,6 +9,8 @@ use crate::rerun::{change, done, operation, promote, purge_stream};
 use crate::support::command::Whizbang;
 use crate::support::data::DeadLetter;
 use crate::support::database::TestDatabase;
+use crate::support::era::Era;
+use crate::support::message::{BrokerImport, Message};
 use crate::support::row::Row;
 
 on_eras!(
@@ -91,4 +93,18 @@ async fn an_erasure_can_be_planned(db: TestDatabase) {
     assert_eq!(copies_of(&db, "Lovelace").await, 0);
     verify(&db);
     change(&db, &["undo", &planned]).expect_status(6);
+}
+
+#[tokio::test]
+async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
+    let db = TestDatabase::new(Era::EPlus).await;
+    let [message] = Message::events();
+    let letter = message.import(&db, BrokerImport { has_session: false, has_envelope_type: false }).await;
+    purge_stream(&db, message.stream).await;
+
+    let refused = change(&db, &["replay", &letter.to_string()]).expect_status(6);
+    assert!(refused.stdout.contains(&format!("stream erase {}", message.stream)), "{}", refused.stdout);
+    done(&db, &["stream", "erase", "--all"]);
+
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
 }

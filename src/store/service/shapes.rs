@@ -46,6 +46,7 @@ fn shape(name: &str, statement: &str, schema: &Capabilities, cut: Option<Cut>) -
         "any_dead_letters" if schema.dead_letters() => table("wh_dead_letters"),
         "any_dead_letters" => query(sql!("service/shapes/no_dead_letters.sql")),
         "dead_letters_as_sent" => query(sql!("service/shapes/dead_letters_as_sent.sql")),
+        "streamless_letters" => query(sql!("service/shapes/streamless_letters.sql")),
         "recorded_items" if schema.operator_schema => "whizbang_operator.items".to_owned(),
         "recorded_items" => query(NO_ITEMS),
         "recorded_operations" if schema.operator_schema => "whizbang_operator.operations".to_owned(),

@@ -2,8 +2,11 @@
 -- $1 streams (null: all that have any)  $2 service
 SELECT p.stream_id, count.dead_letters, count.saved_rows
 FROM wh_stream_purge_markers AS p
+LEFT JOIN (
+    SELECT d.sent_stream_id, count(*) FROM streamless_letters AS d GROUP BY d.sent_stream_id
+) AS imported (stream_id, count) ON imported.stream_id = p.stream_id
 CROSS JOIN LATERAL (
-    SELECT (SELECT count(*) FROM wh_dead_letters AS d WHERE d.stream_id = p.stream_id) AS dead_letters,
+    SELECT (SELECT count(*) FROM wh_dead_letters AS d WHERE d.stream_id = p.stream_id) + coalesce(imported.count, 0) AS dead_letters,
            (
                SELECT count(*) FROM recorded_items AS i JOIN recorded_operations AS o ON o.operation_id = i.operation_id
                WHERE i.stream_id = p.stream_id AND o.service = $2 AND o.action <> 'erase'

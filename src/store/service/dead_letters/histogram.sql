@@ -24,7 +24,9 @@ FROM (
                     ELSE d.message_type COLLATE "default"
                 END
                 WHEN 'generation' THEN d.generation
-                WHEN 'stream' THEN d.stream_id::text
+                WHEN 'stream' THEN coalesce(
+                    d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s WHERE s.dead_letter_id = d.dead_letter_id)
+                )::text
                 WHEN 'error' THEN left(d.error_text, $23)
             END AS word
         FROM letters AS d

@@ -1,5 +1,5 @@
 -- Lists blocked or stalled inbox streams, longest waiting first, with totals and the first stream ids. The head is the
--- earliest unstored event that can't be claimed (facts §4), or else the earliest row that will never move by itself. A
+-- earliest row that will never move by itself, or else the earliest unstored event that can't be claimed (facts §4). A
 -- row without a stream is listed on its own. Without $9, idx_inbox_scheduled_for or idx_inbox_state_stream_order covers
 -- the search.
 -- $1 limit  $2 after: since  $3 after: table  $4 after: stream  $5 after: perspective  $6 after: message
@@ -32,7 +32,7 @@ WITH stuck AS (
            w.stream_id, '' COLLATE "C" AS perspective_name, w.message_id, w.received_at AS since, w.blocks, w.stalled
     FROM stuck AS w
     WHERE $8::uuid[] IS NULL OR w.stream_id = ANY ($8)
-    ORDER BY coalesce(w.stream_id, w.message_id), w.blocks DESC, w.received_at, w.message_id
+    ORDER BY coalesce(w.stream_id, w.message_id), w.stalled DESC, w.blocks DESC, w.received_at, w.message_id
 ), page AS (
     SELECT found.stream_id, found.perspective_name, found.message_id, found.since
     FROM found

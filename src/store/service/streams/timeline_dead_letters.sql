@@ -4,7 +4,7 @@
 -- $8 id  $9 dead letter  $10 inclusive
 SELECT placed.*, NULL::bigint AS position, 0::bigint AS before
 FROM (
-    SELECT d.stream_id,
+    SELECT coalesce(d.stream_id, d.sent_stream_id) AS stream_id,
            CASE d.source_table WHEN 'wh_outbox' THEN 1 WHEN 'wh_perspective_events' THEN 3 ELSE 2 END AS place,
            coalesce(CASE d.source_table WHEN 'wh_perspective_events' THEN d.perspective_name END, '') COLLATE "C" AS perspective,
            CASE
@@ -19,8 +19,11 @@ FROM (
                ELSE d.source_id
            END AS tie,
            d.source_id AS message_id, d.dead_letter_id
-    FROM wh_dead_letters AS d
-    WHERE d.stream_id = ANY ($1)
+    FROM (
+        SELECT * FROM dead_letters_as_sent AS d WHERE d.stream_id = ANY ($1)
+        UNION ALL
+        SELECT * FROM streamless_letters AS d WHERE d.sent_stream_id = ANY ($1)
+    ) AS d
 ) AS placed
 WHERE ($2::uuid[] IS NULL OR message_id = ANY ($2))
   AND ($4::uuid IS NULL

@@ -22,8 +22,13 @@ queries! {
     // Deletes all dead letters of these streams, and counts them by stream.
     // $1 streams
     ERASE = ["
-        WITH erased AS (
-            DELETE FROM wh_dead_letters AS d WHERE d.stream_id = ANY ($1) RETURNING d.stream_id
+        WITH letters AS (
+            SELECT d.dead_letter_id, d.stream_id FROM wh_dead_letters AS d WHERE d.stream_id = ANY ($1)
+            UNION ALL
+            SELECT d.dead_letter_id, d.sent_stream_id FROM streamless_letters AS d WHERE d.sent_stream_id = ANY ($1)
+        ), erased AS (
+            DELETE FROM wh_dead_letters AS d USING letters WHERE d.dead_letter_id = letters.dead_letter_id
+            RETURNING letters.stream_id
         )
         SELECT erased.stream_id, count(*) FROM erased GROUP BY erased.stream_id"],
         needs: ["wh_dead_letters"];
