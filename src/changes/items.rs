@@ -39,7 +39,7 @@ pub(super) async fn change<V: Verb>(
                 .insert(0, Objection::new("gone", "another session removed the row in the meantime"));
         }
     }
-    // Earlier chunks have been applied, so the plan no longer sees their dead letters as open.
+    // Earlier chunks have been applied, so only the items of this one can lift an objection.
     let lapsed = LapsedObjections::take_from(&mut planned, overrides, &BTreeSet::new());
     object_to_left_out(&mut planned, overrides, left_out);
     // Only ready items need their locks, so an item that is refused anyway gets no objection for a lock.
@@ -49,6 +49,7 @@ pub(super) async fn change<V: Verb>(
         }
     }
     let mut deferred = locked::hold_back_followers(&mut planned);
+    lapsed.reinstate(&mut planned, overrides);
     if on_locked != OnLocked::Defer {
         deferred.clear();
     }

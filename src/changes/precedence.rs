@@ -43,6 +43,14 @@ impl LapsedObjections {
         lapsed
     }
 
+    /// Puts back the objections of the items whose earlier item is no longer ready.
+    pub fn reinstate<F>(&self, planned: &mut [Planned<F>], overrides: &[&'static str]) {
+        for item in planned.iter_mut() {
+            item.objections.extend(self.0.get(&item.named).cloned());
+        }
+        Self::take_from(planned, overrides, &BTreeSet::new());
+    }
+
     /// The objection to an item that holds again unless the dead letter which it names is changed first.
     pub fn of<F>(&self, item: &Planned<F>, overrides: &[&'static str]) -> Option<&Objection> {
         self.0.get(&item.named).filter(|objection| objection.stands(overrides))
@@ -91,6 +99,17 @@ mod tests {
         let mut refused = item(2, Some(1));
         refused.objections.push(Objection::new("too-long", ""));
         assert_eq!(ready([item(1, None), refused, item(3, Some(2))], &[]), [true, false, false]);
+    }
+
+    #[test]
+    fn an_objection_holds_again_if_the_earlier_item_drops_out() {
+        let mut items = [item(3, Some(2)), item(2, Some(1)), item(1, None), item(5, Some(4)), item(4, None)];
+        let lapsed = LapsedObjections::take_from(&mut items, &[], &BTreeSet::new());
+
+        items[2].objections.push(Objection::new("locked", ""));
+        lapsed.reinstate(&mut items, &[]);
+
+        assert_eq!(items.map(|item| item.ready(&[])), [false, false, false, true, true]);
     }
 
     #[test]

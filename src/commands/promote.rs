@@ -78,8 +78,13 @@ impl Promote {
         }
         let author = Author::of(context, Action::Promote, &self.change)?;
         let (failure_reason, max_attempts) = (self.failure_reason, self.max_attempts);
-        let options =
-            PromoteOptions { failure_reason, generation: generation.map(str::to_owned), max_attempts, fate };
+        let options = PromoteOptions {
+            failure_reason,
+            generation: generation.map(str::to_owned),
+            max_attempts,
+            fate,
+            with_followers: self.with_followers,
+        };
         let verb = Promoting::new(author, options, self.guards);
         if self.report && !context.console.layout().is_for_people() {
             return Err(Error::usage("`--report` has no machine-readable output")

@@ -6,7 +6,7 @@ use uuid::Uuid;
 
 use super::operation::show::find;
 use crate::changes::bulk::BulkFlags;
-use crate::changes::verbs::rerun::{Earlier, RerunGuard};
+use crate::changes::verbs::rerun::RerunGuard;
 use crate::changes::verbs::undo::{Options, Undoing, check, items};
 use crate::changes::{self, Chosen};
 use crate::context::Context;
@@ -101,7 +101,7 @@ impl Undo {
             reset_attempts,
             max_attempts,
             rerun: self.rerun,
-            earlier: Earlier::Check,
+            checks_earlier_letters: true,
         });
         let members = Members::DoneBy { operation: id, by_message: method.by_message() };
         let chosen = Chosen::new(members, json!({"operation": id}));

@@ -14,7 +14,7 @@ pub fn is_build(generation: &str) -> bool {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DeadLetter {
-    /// Usually a UUIDv7, but random if the service refused the message (facts §1.9).
+    /// Usually a UUIDv7, but random if its stream refused the event (facts §1.9).
     pub dead_letter_id: Uuid,
     /// The text as stored, usually `wh_outbox`, `wh_inbox`, `wh_perspective_events` or `broker`.
     pub source_table: String,

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// The text of a group's first item, which may hold particulars that the other items don't share.
+/// The text of a group's first item, which may hold details that the other items don't share.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Example {
     pub text: String,

@@ -115,8 +115,8 @@ pub fn out_of_order(later: LaterRan, evidence: &str, route: Route) -> Option<Obj
 
 /// Objects to requeuing an event whose stream refused it, while the service still keeps its inbox row (facts §4).
 pub fn refused_row_remains() -> Objection {
-    let message = "the event never ran, but the service keeps its refused inbox row until the next maintenance and \
-                   can't requeue it before then; try again in 10 minutes";
+    let message = "the event never ran, and it can't be requeued until maintenance deletes its inbox row, which usually \
+                   takes 10 minutes but never happens in debug mode";
     Objection::new("refused-row-remains", message)
 }
 

@@ -16,6 +16,8 @@ on_era_e!(
     an_event_that_was_overtaken_returns_only_with_a_flag,
     a_stream_that_is_promoted_whole_returns_in_order,
     a_stored_event_blocks_nothing,
+    followers_that_wait_with_a_lease_are_promoted_with_their_head,
+    stored_events_that_died_together_are_requeued_directly,
 );
 
 async fn received(db: &TestDatabase) -> [Message; 3] {
@@ -114,6 +116,33 @@ async fn a_stream_that_is_promoted_whole_returns_in_order(db: TestDatabase) {
 
     worker.claim_received(db.era()).await;
     assert_eq!(stored_order(&db, &events).await, [1, 2, 3]);
+}
+
+async fn followers_that_wait_with_a_lease_are_promoted_with_their_head(db: TestDatabase) {
+    let [first, ..] = received(&db).await;
+    change(&db, &["park", &first.id.to_string(), "--accept-deletion"]).expect_status(0);
+    let mut worker = Worker::start(&db).await;
+    worker.claim_received(db.era()).await;
+
+    promote(&db, &first, &["--with-followers"]);
+
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_inbox").await, 0);
+}
+
+async fn stored_events_that_died_together_are_requeued_directly(db: TestDatabase) {
+    let _worker = Worker::start(&db).await;
+    for event in received(&db).await {
+        db.insert(event.stored_event()).await;
+    }
+    change(&db, &["promote", "--all", "--generation", "g1"]).expect_status(0);
+
+    // The service would recover them in no particular order.
+    let unheld = change(&db, &["dlq", "unhold", "--all"]).expect_status(3);
+    assert!(unheld.stdout.contains("replay --stream"), "{}", unheld.stdout);
+    change(&db, &["undo"]).expect_status(0);
+
+    change(&db, &["replay", "--all"]).expect_status(0);
+    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_inbox").await, 3);
 }
 
 async fn a_stored_event_blocks_nothing(db: TestDatabase) {

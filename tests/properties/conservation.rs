@@ -157,14 +157,16 @@ impl Model {
 /// Counts the work rows and unrecovered dead letters of a message.
 ///
 /// From era E on, a dead letter stays linked to its message while that waits in its queue again. If the message fails
-/// for good once more, the older dead letters stay beside the newest, and nothing recovers them.
+/// for good once more, the older dead letters stay beside the newest, and nothing recovers them. An import from a
+/// broker then stays marked as recovering, because the newer one is from the inbox.
 pub async fn places(db: &TestDatabase, message: Uuid) -> i64 {
     let elsewhere = if db.era() >= Era::E {
         "d.recovery_status = 1 AND d.dead_letter_id IN (
              SELECT recovered_from_dead_letter_id FROM wh_outbox UNION ALL
              SELECT recovered_from_dead_letter_id FROM wh_inbox_state UNION ALL
              SELECT recovered_from_dead_letter_id FROM wh_perspective_events)
-         OR (d.recovery_status = 4 OR d.recovery_status = 2 AND d.operator_disposition = 2) AND EXISTS (
+         OR (d.recovery_status = 4 OR d.recovery_status = 2 AND d.operator_disposition = 2
+             OR d.recovery_status = 1 AND d.source_table = 'broker') AND EXISTS (
              SELECT FROM wh_dead_letters AS newer
               WHERE newer.source_id = d.source_id AND newer.dead_lettered_at > d.dead_lettered_at)"
     } else {

@@ -9,7 +9,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::closed_sagas::ClosedSagas;
-use super::rerun::{self, Earlier};
+use super::rerun;
 use crate::changes::work::BREAK_AT_MOST_ONCE;
 use crate::domain::change::{Objection, Planned};
 use crate::domain::dead_letter::{DeadLetter, RecoveryRules};
@@ -18,6 +18,7 @@ use crate::domain::recovery_policy::{PolicyStep, next_step, policy};
 use crate::domain::replay::choice::{
     Candidate, Rivalry, only_by_service, replay_table, rivalry, unrecovered,
 };
+use crate::domain::replay::earlier::Requeue;
 use crate::domain::replay::objections::{has_run, not_ours};
 use crate::domain::replay::ownership::Owner;
 use crate::domain::rerun::{Route, refused_row_remains};
@@ -40,7 +41,7 @@ overrides! {
         assume_own = "assume-own",
         /// Include messages that were requeued before; they have probably run, and run again
         again = "again",
-        /// Include messages that would run after newer ones of their stream
+        /// Include messages that would run before an earlier dead letter of their stream, or after newer messages
         allow_out_of_order = "allow-out-of-order",
         /// Include messages of sagas that have ended or are being undone
         include_closed_sagas = "include-closed-sagas",
@@ -72,9 +73,10 @@ impl Handover {
         &self,
         tx: &mut ReadTx<'_>,
         planned: &mut [Planned<F>],
+        requeue: Requeue,
     ) -> Result<()> {
         let evidence =
-            rerun::check_dead_letters(tx, planned, Route::Recovery, Earlier::Check, open_letter).await?;
+            rerun::check_dead_letters(tx, planned, Route::Recovery, Some(requeue), open_letter).await?;
         object(tx, planned, &evidence).await?;
         self.sagas.check(tx, planned).await
     }
@@ -294,13 +296,16 @@ fn consequences(rules: RecoveryRules, found: &ResolvedLetter, attempts: Recovery
 /// What the service's recovery loses (facts §3.1, §3.6), and what to do instead.
 fn recovery_risk(rules: RecoveryRules, letter: &DeadLetter) -> String {
     let risk = match SourceTable::from_wh_name(&letter.source_table) {
+        Some(SourceTable::Broker) if rules.follows_message => {
+            "loses its position in the stream, and hides it from projections if it was imported without a session"
+        }
         Some(_) if rules.follows_message => "loses its position in the stream",
         Some(SourceTable::Outbox) => {
             "can lose the message, because it sends it without its tenant and with an envelope type that receivers can't read"
         }
         Some(SourceTable::Inbox) => "runs it as a command, without its tenant and its position in the stream",
         Some(SourceTable::Broker) => {
-            "runs it as a command without its tenant, and can lose the message if it was imported with its envelope's type"
+            "runs it as a command without its tenant, and discards it if it was imported under its envelope's type"
         }
         Some(SourceTable::Perspective) => "loses its partition and priority",
         None => "loses an unknown part of the message",

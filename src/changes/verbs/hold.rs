@@ -11,6 +11,7 @@ use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::no_op::NoOp;
+use crate::domain::replay::earlier::Requeue;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::record::bulk::{Members, reserved};
@@ -91,7 +92,7 @@ impl Verb for Holding {
         }
         // A deploy or a campaign ends such a hold without any checks, so run them now.
         if self.options.until_deploy {
-            self.handover.check(tx, &mut planned).await?;
+            self.handover.check(tx, &mut planned, Requeue::AtNextScan).await?;
             if !stays_held {
                 handover::warn_of_consequences(
                     tx.capabilities().recovery(),

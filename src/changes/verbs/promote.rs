@@ -50,11 +50,20 @@ pub struct PromoteOptions {
     pub generation: Option<String>,
     pub max_attempts: i32,
     pub fate: Fate,
+    /// The items are whole tails of streams, each listed from its last message to its first.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub with_followers: bool,
 }
 
 impl Default for PromoteOptions {
     fn default() -> Self {
-        Self { failure_reason: None, generation: None, max_attempts: DEFAULT_MAX_ATTEMPTS, fate: Fate::Hold }
+        Self {
+            failure_reason: None,
+            generation: None,
+            max_attempts: DEFAULT_MAX_ATTEMPTS,
+            fate: Fate::Hold,
+            with_followers: false,
+        }
     }
 }
 
@@ -185,6 +194,23 @@ fn lost_delay_warning(row: &WorkRow, now: Instant) -> Option<String> {
     })
 }
 
+/// Objects to the rows that have a follower which stays in the queue, because it would run without them.
+fn keep_ahead_of_skipped_followers(planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+    let mut staying = BTreeMap::new();
+    for item in planned {
+        let Some(row) = item.facts.as_ref().filter(|row| row.processed_at.is_none()) else { continue };
+        let Some(stream) = row.stream_id else { continue };
+        let queue = (row.table, stream, row.perspective_name.clone());
+
+        if !item.ready(overrides) {
+            staying.entry(queue).or_insert(row.message_id);
+        } else if let Some(follower) = staying.get(&queue) {
+            let message = format!("its follower {follower} can't be promoted, and would run without it");
+            item.objections.push(Objection::new("follower-stays", message));
+        }
+    }
+}
+
 /// Explains why a row could never be replayed: a projection needs a stream and an event. `gone` lists the missing
 /// events.
 fn why_unreplayable(row: &WorkRow, gone: &BTreeSet<Uuid>) -> Option<&'static str> {
@@ -312,12 +338,16 @@ impl Verb for Promoting {
     }
 
     fn judge_batch(&self, planned: &mut [Planned<WorkRow>], overrides: &[&'static str]) {
+        if self.options.with_followers {
+            keep_ahead_of_skipped_followers(planned, overrides);
+        }
+
         let away = line::ready(planned, overrides).map(|row| row.message_id).collect();
         for item in planned {
             let Some(row) = &item.facts else { continue };
             item.effect = self.effect(row, &away);
             if self.options.fate != Fate::GiveUp
-                && row.table == WorkTable::Outbox
+                && row.table != WorkTable::Perspective
                 && self.lines.frees_any(row, &away)
             {
                 item.warnings.push(OVERTAKEN.to_owned());

@@ -10,6 +10,7 @@ use super::disposition::{self, Author};
 use super::handover::{self, Handover, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
+use crate::domain::replay::earlier::Requeue;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tools::duration::exact;
 use crate::error::Result;
@@ -66,7 +67,9 @@ impl Verb for Releasing {
             item.effect =
                 format!("released; the service will requeue it within {over} and reset its retry count");
         }
-        self.handover.check(tx, &mut planned).await?;
+
+        let requeue = if self.options.stagger_seconds > 0 { Requeue::AtRandom } else { Requeue::AtNextScan };
+        self.handover.check(tx, &mut planned, requeue).await?;
         handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Reset);
         Ok(planned)
     }

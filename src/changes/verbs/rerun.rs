@@ -4,7 +4,7 @@ use uuid::Uuid;
 
 use super::replay::StreamOrder;
 use crate::domain::change::Planned;
-use crate::domain::replay::earlier::Routes;
+use crate::domain::replay::earlier::{Batch, Requeue};
 use crate::domain::replay::order::LaterRan;
 use crate::domain::rerun::{Purge, Route, objections, out_of_order, purged};
 use crate::domain::tables::WorkTable;
@@ -19,24 +19,19 @@ overrides! {
     pub struct RerunGuard {
         /// Include messages that have probably run already
         again = "again",
-        /// Include messages that would run after newer ones of their stream
+        /// Include messages that would run before an earlier dead letter of their stream, or after newer messages
         allow_out_of_order = "allow-out-of-order",
     }
 }
 
-/// Whether to object if an earlier message of the stream is still a dead letter.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Earlier {
-    Check,
-    Ignore,
-}
-
 /// Checks the items for which `letter` names a dead letter. Returns the evidence.
+///
+/// Earlier dead letters of the same stream are only considered if `requeue` says when the messages return.
 pub async fn check_dead_letters<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<F>],
     route: Route,
-    earlier: Earlier,
+    requeue: Option<Requeue>,
     letter: impl Fn(&Planned<F>) -> Option<Uuid>,
 ) -> Result<EvidenceById> {
     let letters: Vec<Uuid> = planned.iter().filter_map(&letter).collect();
@@ -44,7 +39,7 @@ pub async fn check_dead_letters<F>(
         return Ok(EvidenceById::new());
     }
     let order = StreamOrder::read(tx, &letters).await?;
-    let routes: Routes = letters.iter().map(|&letter| (letter, route)).collect();
+    let batch: Batch = letters.iter().filter_map(|&letter| Some((letter, requeue?))).collect();
     let evidence = rerun::of_dead_letters(tx, letters).await?;
 
     for item in planned {
@@ -52,8 +47,9 @@ pub async fn check_dead_letters<F>(
         item.objections.extend(evidence.get(&letter).into_iter().flat_map(|known| objections(known, route)));
         let Some((later, why)) = order.later_ran(letter) else { continue };
         item.objections.extend(out_of_order(later, &why, route));
-        if earlier == Earlier::Check {
-            item.objections.extend(order.earlier_letters(letter, &routes));
+        item.objections.extend(order.earlier_letters(letter, &batch));
+        if route == Route::InPlace && requeue.is_some() {
+            item.objections.extend(order.earlier_requeued(letter));
         }
         if later == LaterRan::Unknown && route == Route::InPlace {
             item.warnings

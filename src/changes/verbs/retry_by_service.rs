@@ -10,6 +10,7 @@ use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Outcome, Planned};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::policy;
+use crate::domain::replay::earlier::Requeue;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::flags::moment::Moment;
@@ -76,7 +77,7 @@ impl Verb for Retrying {
                 item.warnings.push("the service started to recover it earlier but did not finish".to_owned());
             }
         }
-        self.handover.check(tx, &mut planned).await?;
+        self.handover.check(tx, &mut planned, Requeue::AtNextScan).await?;
         handover::warn_of_consequences(
             tx.capabilities().recovery(),
             &mut planned,

@@ -9,6 +9,7 @@ use super::handover::{self, Handover, RecoveryAttempts};
 use crate::changes::{Locks, OnLocked, Verb};
 use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::replay::earlier::Requeue;
 use crate::domain::status::{Disposition, RecoveryStatus};
 use crate::error::Result;
 use crate::store::service::dead_letters::ResolvedLetter;
@@ -57,7 +58,7 @@ impl Verb for Sweeping {
             }
             item.effect = "due now; the service will recover it automatically".to_owned();
         }
-        self.handover.check(tx, &mut planned).await?;
+        self.handover.check(tx, &mut planned, Requeue::AtNextScan).await?;
         handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Kept);
         Ok(planned)
     }

@@ -9,6 +9,7 @@ use crate::domain::change::{Action, Objection, Outcome, Planned};
 use crate::domain::dead_letter::{DeadLetter, Next};
 use crate::domain::no_op::NoOp;
 use crate::domain::recovery_policy::{PolicyStep, next_step};
+use crate::domain::replay::earlier::Requeue;
 use crate::domain::status::Disposition;
 use crate::domain::tools::instant::Instant;
 use crate::error::Result;
@@ -87,7 +88,7 @@ impl Verb for Unholding {
             item
         };
         let mut planned: Vec<_> = planned.into_iter().map(plan).collect();
-        self.handover.check(tx, &mut planned).await?;
+        self.handover.check(tx, &mut planned, Requeue::AtNextScan).await?;
         handover::warn_of_consequences(tx.capabilities().recovery(), &mut planned, RecoveryAttempts::Kept);
         Ok(planned)
     }

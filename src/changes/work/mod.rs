@@ -234,12 +234,10 @@ fn planned(
     } else if row.processed_at.is_some() {
         objections.push(Objection::new("processed", "the row has already been processed"));
     }
-    if let Some(holder) = row.instance_id.filter(|holder| row.leased(now) && live.contains(holder)) {
-        let message = if row.awaits_stream_head() {
-            format!("live instance {holder} holds it until an earlier event of its stream is stored")
-        } else {
-            format!("live instance {holder} is working on it")
-        };
+    // An event that waits for the head of its stream keeps its lease, but can't run until it is stored (facts §4).
+    let may_be_running = row.leased(now) && !row.awaits_stream_head();
+    if let Some(holder) = row.instance_id.filter(|holder| may_be_running && live.contains(holder)) {
+        let message = format!("live instance {holder} is working on it");
         objections.push(Objection::unless("--steal", "leased", message));
         warnings.push(format!("instance {holder} may overwrite this change when it reports its result"));
     }

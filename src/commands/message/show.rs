@@ -114,7 +114,7 @@ async fn suggest_replay(context: &mut Context<'_>, (service, id): (String, Uuid)
         }
         Some(flags) => {
             let replay = command!("replay {id} {}", flags.join(" ")).of(service.as_str());
-            format!("next: {replay} replays it, although {}", outlook.why)
+            format!("next: {replay} replays it despite this risk: {}", outlook.why)
         }
         None => outlook.sentence(),
     }))

@@ -263,7 +263,7 @@ pub(super) fn why(facts: &RowFacts, cause: &Cause, around: &Circumstances) -> St
         Cause::Unclaimed(unclaimed) => unclaimed_reason(facts, unclaimed, around),
         Cause::InstanceStopped { instance_id, freed_by } => takeover(*instance_id, *freed_by, around),
         Cause::AwaitsStreamHead => {
-            "the message is fine; the service stores received events in order, and another instance holds an earlier one".to_owned()
+            "the message is fine; the service stores received events in order, and an earlier one isn't stored yet".to_owned()
         }
         Cause::AwaitsSequence { .. } => {
             "the message is fine, but the commit stamper is late; the service publishes events in stream order, and only once they have a commit sequence"

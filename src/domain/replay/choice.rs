@@ -41,7 +41,7 @@ pub struct Choice {
     pub others: Vec<Candidate>,
     /// Other unrecovered dead letters that were given up, or replaced by a newer one.
     pub given_up: Vec<Rc<DeadLetter>>,
-    /// A newer unrecovered dead letter of the same message and source table.
+    /// A newer unrecovered dead letter of the same message, from the table that this one came from or returns to.
     pub newer: Option<Uuid>,
     /// A newer dead letter of the same message that was recovered, which means that the message was requeued after this
     /// one failed.
@@ -160,9 +160,10 @@ fn choice_with_rivals(
         recovered_since.max_by_key(|(_, at)| *at).map(|(other, _)| other.letter.dead_letter_id);
     let (mut others, mut out_of_play, mut newer) = (Vec::new(), Vec::new(), None);
     for rival in rivals {
-        if rival.letter.source_table == letter.source_table
-            && rival.letter.chronological_key() > chosen.letter.chronological_key()
-        {
+        // A broker import that was requeued fails again as an inbox message.
+        let may_follow = rival.letter.source_table == letter.source_table
+            || SourceTable::from_wh_name(&letter.source_table) == Some(SourceTable::Broker);
+        if may_follow && rival.letter.chronological_key() > chosen.letter.chronological_key() {
             newer = Some(rival.letter.dead_letter_id);
         } else if rival.is_out_of_play() {
             out_of_play.push(rival.letter.clone());

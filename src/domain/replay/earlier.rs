@@ -5,7 +5,8 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use crate::domain::change::Objection;
-use crate::domain::rerun::{ALLOW_OUT_OF_ORDER, Route};
+use crate::domain::printed::command;
+use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
 
@@ -17,7 +18,7 @@ pub struct LetterQueue {
     pub perspective: Option<String>,
 }
 
-/// A dead letter, with what tells the place of its message in the stream.
+/// A dead letter and the evidence for its position in the stream.
 #[derive(Clone, Debug)]
 pub struct StreamLetter {
     pub dead_letter_id: Uuid,
@@ -47,21 +48,31 @@ impl StreamLetter {
         self.queue.table != WorkTable::Inbox || self.is_event == Some(true)
     }
 
-    /// Whether this message has to run before `later` can be requeued by `route`.
-    fn holds_back(&self, later: &Self, route: Route) -> bool {
-        let is_on_its_way = self.is_being_recovered && self.is_recovered_before(later, route);
+    /// Whether this message has to run before `later` can be requeued.
+    fn holds_back(&self, later: &Self, requeue: Requeue) -> bool {
+        let is_on_its_way = self.is_being_recovered && requeue != Requeue::Now && self.died_before(later);
         self.is_open && self.message_id != later.message_id && !is_on_its_way
     }
 
-    /// Whether the service would requeue this message before `later` returns by `route`. It recovers the oldest dead
-    /// letter first.
-    fn is_recovered_before(&self, later: &Self, route: Route) -> bool {
-        route == Route::Recovery && self.dead_lettered_at <= later.dead_lettered_at
+    /// The service recovers the oldest dead letter first. Those of one transaction have the same time, and no order.
+    fn died_before(&self, other: &Self) -> bool {
+        self.dead_lettered_at < other.dead_lettered_at
     }
 }
 
-/// The dead letters that a change requeues, and how.
-pub type Routes = BTreeMap<Uuid, Route>;
+/// When a change makes a message return to its queue.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Requeue {
+    /// In the change's own transaction.
+    Now,
+    /// At a later scan of the service, together with the change's other messages.
+    AtNextScan,
+    /// At a time that the service draws for each message.
+    AtRandom,
+}
+
+/// The dead letters of a change.
+pub type Batch = BTreeMap<Uuid, Requeue>;
 
 /// The dead letters of some streams, in the order of their messages.
 #[derive(Debug, Default)]
@@ -91,37 +102,40 @@ impl DeadLetterQueues {
         sorted
     }
 
-    /// Whether the dead letter is one of several received events in its stream, not all of which have a version yet.
-    pub fn is_contested(&self, dead_letter: Uuid) -> bool {
-        let Some(&(queue, _)) = self.places.get(&dead_letter) else { return false };
-        let queue = &self.queues[queue];
-        let is_unstored =
-            |letter: &StreamLetter| letter.queue.table == WorkTable::Inbox && !letter.was_stored;
-        queue.len() > 1 && queue.iter().any(is_unstored)
+    /// Whether the dead letter shares its queue with another.
+    pub fn has_neighbours(&self, dead_letter: Uuid) -> bool {
+        self.places.get(&dead_letter).is_some_and(|&(queue, _)| self.queues[queue].len() > 1)
     }
 
     /// Objects if the message would overtake an earlier one.
     ///
     /// The objection lapses if the change also requeues the nearest earlier message, which is judged in the same way.
     /// It names the first one that is missing from `batch`, because the operator has to decide about that one.
-    pub fn objection(&self, dead_letter: Uuid, batch: &Routes) -> Option<Objection> {
-        let route = *batch.get(&dead_letter)?;
+    pub fn objection(&self, dead_letter: Uuid, batch: &Batch) -> Option<Objection> {
+        let requeue = *batch.get(&dead_letter)?;
         let &(queue, index) = self.places.get(&dead_letter)?;
         let letter = &self.queues[queue][index];
-        let mut earlier = self.queues[queue][..index].iter().filter(|other| other.holds_back(letter, route));
+        let mut earlier =
+            self.queues[queue][..index].iter().filter(|other| other.holds_back(letter, requeue));
         let nearest = earlier.clone().next_back()?;
 
         let objection = |earlier: &StreamLetter, advice: &str| {
             let message = format!(
-                "it would run before an earlier message of its stream, which is still dead letter {}; {advice}",
+                "it could run before an earlier message of its stream, which is still dead letter {}; {advice}",
                 earlier.dead_letter_id
             );
             Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
         };
 
-        let is_left_to_service = batch.get(&nearest.dead_letter_id) == Some(&Route::Recovery);
-        if is_left_to_service && !nearest.is_recovered_before(letter, route) {
-            return Some(objection(nearest, "try again once the service has requeued that one"));
+        let returns_first = match batch.get(&nearest.dead_letter_id) {
+            None | Some(Requeue::Now) => true,
+            Some(Requeue::AtNextScan) => requeue != Requeue::Now && nearest.died_before(letter),
+            Some(Requeue::AtRandom) => false,
+        };
+        if !returns_first {
+            let replay = command!("replay --stream {}", letter.queue.stream_id);
+            let advice = format!("the service can't be relied on to requeue that one first; use {replay}");
+            return Some(objection(nearest, &advice));
         }
 
         let named = earlier.find(|other| !batch.contains_key(&other.dead_letter_id)).unwrap_or(nearest);
@@ -134,8 +148,10 @@ fn sort(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
     let sender = |letter: &StreamLetter| letter.origin.as_ref().map(|(service, _)| service.clone());
     let has_one_origin =
         letters.iter().all(|letter| letter.origin.is_some() && sender(letter) == sender(&letters[0]));
+    let is_stored = |letter: &StreamLetter| letter.version.is_some();
 
-    if follows_versions && letters.iter().all(|letter| letter.version.is_some()) {
+    if follows_versions && (letters.iter().all(is_stored) || !has_one_origin && ids_mislead(letters)) {
+        letters.retain(is_stored);
         letters.sort_by_key(|letter| letter.version);
     } else if has_one_origin {
         letters.sort_by_key(|letter| {
@@ -148,6 +164,13 @@ fn sort(letters: &mut Vec<StreamLetter>, follows_versions: bool) {
         });
         letters.sort_by_key(|letter| letter.ordering_id);
     }
+}
+
+/// Whether the ids of the stored events would lose or contradict the order of their versions.
+fn ids_mislead(letters: &[StreamLetter]) -> bool {
+    let stored = letters.iter().filter_map(|letter| Some((letter.version?, letter.ordering_id)));
+    let ids: Vec<Uuid> = stored.collect::<BTreeMap<_, _>>().into_values().collect();
+    ids.len() > 1 && !(ids.is_sorted() && ids.iter().all(|id| id.get_version_num() == 7))
 }
 
 #[cfg(test)]
@@ -172,7 +195,7 @@ mod tests {
             origin: None,
             is_event: None,
             was_stored: false,
-            dead_lettered_at: Instant::NegInfinity,
+            dead_lettered_at: Instant::Infinity,
             is_being_recovered: false,
         }
     }
@@ -185,9 +208,9 @@ mod tests {
     }
 
     /// The dead letter that the one with this number has to wait for.
-    fn waits_for<const N: usize>(letters: [StreamLetter; N], number: u128, route: Route) -> Option<Uuid> {
+    fn waits_for<const N: usize>(letters: [StreamLetter; N], number: u128, requeue: Requeue) -> Option<Uuid> {
         let queues = DeadLetterQueues::new(letters.to_vec(), true);
-        queues.objection(letter_id(number), &Routes::from([(letter_id(number), route)]))?.lapses_with
+        queues.objection(letter_id(number), &Batch::from([(letter_id(number), requeue)]))?.lapses_with
     }
 
     #[test]
@@ -195,15 +218,15 @@ mod tests {
         let closed = StreamLetter { is_open: false, ..letter(2) };
         let letters = [letter(4), letter(3), closed, letter(1)];
 
-        assert_eq!(waits_for(letters.clone(), 1, Route::Replay), None);
-        assert_eq!(waits_for(letters.clone(), 3, Route::Replay), Some(letter_id(1)));
-        assert_eq!(waits_for(letters, 4, Route::Replay), Some(letter_id(3)));
+        assert_eq!(waits_for(letters.clone(), 1, Requeue::Now), None);
+        assert_eq!(waits_for(letters.clone(), 3, Requeue::Now), Some(letter_id(1)));
+        assert_eq!(waits_for(letters, 4, Requeue::Now), Some(letter_id(3)));
     }
 
     #[test]
     fn the_objection_names_the_first_dead_letter_that_was_not_selected() {
         let queues = DeadLetterQueues::new((1..=4).map(letter).collect(), true);
-        let batch = [1, 3, 4].map(|number| (letter_id(number), Route::Replay)).into();
+        let batch = [1, 3, 4].map(|number| (letter_id(number), Requeue::Now)).into();
 
         let objection = queues.objection(letter_id(4), &batch).unwrap();
         assert!(objection.message.contains(&letter_id(2).to_string()), "{}", objection.message);
@@ -212,48 +235,55 @@ mod tests {
     #[test]
     fn versions_and_commit_sequences_outrank_ids() {
         let stored = |number, version| StreamLetter { version: Some(version), ..letter(number) };
-        assert_eq!(waits_for([stored(1, 8), stored(2, 7)], 1, Route::Replay), Some(letter_id(2)));
+        assert_eq!(waits_for([stored(1, 8), stored(2, 7)], 1, Requeue::Now), Some(letter_id(2)));
+
+        assert_eq!(waits_for([stored(1, 8), stored(2, 7), letter(3)], 1, Requeue::Now), Some(letter_id(2)));
 
         let sent = |number, sequence| StreamLetter {
             origin: Some(("a".to_owned(), sequence)),
             ..received(number, true)
         };
-        assert_eq!(waits_for([sent(1, 8), sent(2, 7)], 1, Route::Replay), Some(letter_id(2)));
+        assert_eq!(waits_for([sent(1, 8), sent(2, 7)], 1, Requeue::Now), Some(letter_id(2)));
     }
 
     #[test]
     fn a_random_id_is_no_evidence() {
         let random = StreamLetter { ordering_id: Uuid::from_u128(1), ..letter(1) };
-        assert_eq!(waits_for([random, letter(2)], 2, Route::Replay), None);
+        assert_eq!(waits_for([random, letter(2)], 2, Requeue::Now), None);
     }
 
     #[test]
     fn received_commands_have_no_order() {
-        assert_eq!(waits_for([received(1, false), received(2, true)], 2, Route::Replay), None);
-        assert_eq!(waits_for([received(1, true), received(2, false)], 2, Route::Replay), None);
-        assert_eq!(waits_for([received(1, true), received(2, true)], 2, Route::Replay), Some(letter_id(1)));
+        assert_eq!(waits_for([received(1, false), received(2, true)], 2, Requeue::Now), None);
+        assert_eq!(waits_for([received(1, true), received(2, false)], 2, Requeue::Now), None);
+        assert_eq!(waits_for([received(1, true), received(2, true)], 2, Requeue::Now), Some(letter_id(1)));
+    }
+
+    /// The first message of the stream, which was also dead-lettered first.
+    fn oldest() -> StreamLetter {
+        StreamLetter { dead_lettered_at: Instant::NegInfinity, ..letter(1) }
     }
 
     #[test]
     fn a_message_that_is_left_to_the_service_may_return_too_late() {
-        let may_follow = |first: StreamLetter, route| {
-            let batch = Routes::from([(letter_id(1), Route::Recovery), (letter_id(2), route)]);
+        let may_follow = |first: StreamLetter, requeues: [Requeue; 2]| {
+            let batch = [1, 2].map(letter_id).into_iter().zip(requeues).collect();
             let objection =
                 DeadLetterQueues::new(vec![first, letter(2)], true).objection(letter_id(2), &batch);
             objection.unwrap().lapses_with.is_some()
         };
-        let died_last = StreamLetter { dead_lettered_at: Instant::Infinity, ..letter(1) };
 
-        assert!(may_follow(letter(1), Route::Recovery));
-        assert!(!may_follow(letter(1), Route::Replay));
-        assert!(!may_follow(died_last, Route::Recovery));
+        assert!(may_follow(oldest(), [Requeue::AtNextScan; 2]));
+        assert!(!may_follow(letter(1), [Requeue::AtNextScan; 2]), "they died at the same time");
+        assert!(!may_follow(oldest(), [Requeue::AtNextScan, Requeue::Now]));
+        assert!(!may_follow(oldest(), [Requeue::AtRandom; 2]));
     }
 
     #[test]
     fn the_service_keeps_the_order_of_what_it_is_about_to_recover() {
-        let letters = [StreamLetter { is_being_recovered: true, ..letter(1) }, letter(2)];
+        let letters = [StreamLetter { is_being_recovered: true, ..oldest() }, letter(2)];
 
-        assert_eq!(waits_for(letters.clone(), 2, Route::Recovery), None);
-        assert_eq!(waits_for(letters, 2, Route::Replay), Some(letter_id(1)));
+        assert_eq!(waits_for(letters.clone(), 2, Requeue::AtNextScan), None);
+        assert_eq!(waits_for(letters, 2, Requeue::Now), Some(letter_id(1)));
     }
 }

@@ -5,7 +5,7 @@ use uuid::Uuid;
 use super::choice::Choice;
 use super::held::Holder;
 use super::order::LaterRan;
-use super::placement::Place;
+use super::placement::{FormerPlace, Place};
 use crate::domain::rerun::Evidence;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
@@ -99,6 +99,14 @@ pub struct BeforeImage {
     pub created_at: Option<Instant>,
     /// Its position in the outbox, if the schema stored positions.
     pub position: Option<i64>,
+    /// The row had come from an earlier dead letter.
+    pub was_requeued: bool,
+}
+
+impl BeforeImage {
+    pub fn place(self) -> Option<FormerPlace> {
+        Some(FormerPlace { at: self.created_at?, position: self.position })
+    }
 }
 
 /// The message's event in the event store.

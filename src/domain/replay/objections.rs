@@ -323,8 +323,8 @@ pub fn overtaken(place: Place) -> Option<Objection> {
 
 /// Objects if a received event would be stored after later ones that wait in the inbox.
 ///
-/// It arrives anew, so only its origin's commit sequence can put it first. That is of no use if the service requeues it
-/// at its next scan, by when the others have run.
+/// It gets a new arrival time, so only the sender's commit sequence can put it first. That doesn't help if the service
+/// requeues it, because the others will have run by its next scan.
 pub fn overtaken_in_inbox(later: LaterEvents, handed_over: bool) -> Option<Objection> {
     let is_overtaken = later.waits_unsequenced || later.waits && handed_over;
     let message = "newer events of its stream are waiting in the inbox, and it would be stored after them";

@@ -54,6 +54,8 @@ pub struct LaterEvents {
     pub waits: bool,
     /// One that waits would be stored first, because no commit sequence says that it is later.
     pub waits_unsequenced: bool,
+    /// An earlier event was requeued, and its new arrival time is later than this one's original time.
+    pub follows_requeued: bool,
 }
 
 /// The position of a projection's cursor relative to the event (facts §1.5).

@@ -48,6 +48,16 @@ pub struct FormerPlace {
     pub position: Option<i64>,
 }
 
+impl FormerPlace {
+    /// Whether its position is ahead of a row that is earlier by both id and time. Such a row was requeued while its
+    /// stream was empty, and got a new position.
+    pub fn overtakes(self, waiting: &Neighbours) -> bool {
+        self.position.is_some()
+            && waiting.position_before > self.position
+            && waiting.latest_before <= Some(self.at)
+    }
+}
+
 /// Why a row goes to the tail of its stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tail {
@@ -130,7 +140,9 @@ pub fn place(items: &[Unplaced], now: Instant, at_tail: bool) -> Vec<Placed> {
         let taken = places.iter().filter_map(|(_, position)| *position).max();
         let position = position(waiting, taken);
         let has_positions = waiting.position_before.or(waiting.position_after).is_some();
-        let saved = item.saved.filter(|saved| saved.position.is_some() || !has_positions);
+        let is_usable =
+            |saved: &FormerPlace| (saved.position.is_some() || !has_positions) && !saved.overtakes(waiting);
+        let saved = item.saved.filter(is_usable);
         places.push(match (saved, gap.nearest(wanted), position) {
             _ if at_tail => (Place::Tail(tail, Tail::Asked), None),
             (Some(saved), ..) => (gap.again(saved.at), saved.position.filter(|_| has_positions)),
@@ -340,6 +352,8 @@ mod tests {
         assert_eq!(placed(row(10, None), waiting), (Place::Among(at(10)), None));
         let numbered = Neighbours { position_before: Some(3), position_after: Some(7), ..waiting };
         assert_eq!(placed(row(5, Some(2)), numbered), (Place::Between(at(5)), Some(2)));
+        // Its predecessor has been requeued with a new position since.
+        assert_eq!(placed(row(50, Some(2)), numbered), (Place::Between(at(89)), Some(6)));
         // Recorded before the schema stored positions.
         assert_eq!(placed(row(5, None), numbered).1, Some(6));
     }

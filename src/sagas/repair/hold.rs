@@ -10,7 +10,6 @@ use crate::changes::verbs::handover::{Handover, HandoverGuard};
 use crate::changes::verbs::hold::{HoldOptions, Holding};
 use crate::changes::verbs::park::{Parking, ResetFlag};
 use crate::changes::verbs::promote::{PromoteOptions, Promoting};
-use crate::changes::verbs::rerun::Earlier;
 use crate::changes::verbs::undo::{self, Undoing};
 use crate::changes::work::Guards;
 use crate::changes::work::retention::RetentionFlag;
@@ -135,8 +134,8 @@ impl Held {
         for (operation, action, ids) in self.0 {
             let released = match undo::Options::new(operation, action) {
                 Some(options) => {
-                    // The messages were ahead of any dead letters before the hold, and have to return all the same.
-                    let release = Undoing::new(undo::Options { earlier: Earlier::Ignore, ..options });
+                    // Undoing the hold must restore these messages even if their streams have earlier dead letters.
+                    let release = Undoing::new(undo::Options { checks_earlier_letters: false, ..options });
                     as_part(context, &release, ids, whole).await.map(drop)
                 }
                 None => Err(Error::bug(format!("'{}' cannot be undone", action.name()))),

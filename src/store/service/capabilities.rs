@@ -88,7 +88,7 @@ impl Capabilities {
 
     /// Whether a received event that is not stored yet holds back the later events of its stream (facts §4).
     ///
-    /// The rule has no sign of its own. It came shortly before the recovery that follows a message.
+    /// No schema object identifies this behavior, so we infer it from era E's recovery, which was released shortly after it.
     pub fn has_inbox_chain(&self) -> bool {
         self.recovery().follows_message && self.column("wh_inbox_state", "chain_emitted_at")
     }

@@ -68,6 +68,7 @@ struct DetailsRow {
     unique_holder: Option<Uuid>,
     before_created_at: Option<Instant>,
     before_position: Option<i64>,
+    before_was_requeued: bool,
     before_scheduled_for: Option<Instant>,
     before_coalescing: bool,
     event_version: Option<i32>,
@@ -114,6 +115,7 @@ pub async fn details(
                 ordinal,
                 created_at: row.before_created_at,
                 position: row.before_position,
+                was_requeued: row.before_was_requeued,
             });
             (id, row.details(before, found.events.get(&id).copied()))
         })

@@ -94,6 +94,7 @@ struct LaterEventsRow {
     is_stored: bool,
     waits: bool,
     waits_unsequenced: bool,
+    follows_requeued: bool,
 }
 
 /// Looks for the events that follow received events which are not stored yet. Each dead letter comes with the time at
@@ -110,8 +111,8 @@ pub async fn later_events(
     let ask = statement(LATER_EVENTS).bind(ids).bind(received_at);
     let rows: Vec<LaterEventsRow> = tx.rows("look for later events in the streams", ask).await?;
 
-    let later = |LaterEventsRow { dead_letter_id, is_stored, waits, waits_unsequenced }| {
-        (dead_letter_id, LaterEvents { is_stored, waits, waits_unsequenced })
+    let later = |LaterEventsRow { dead_letter_id, is_stored, waits, waits_unsequenced, follows_requeued }| {
+        (dead_letter_id, LaterEvents { is_stored, waits, waits_unsequenced, follows_requeued })
     };
     Ok(rows.into_iter().map(later).collect())
 }

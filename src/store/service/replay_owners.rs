@@ -106,7 +106,7 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid]) -> Result<ReplayCandidates>
     let mut newest: BTreeMap<_, (Instant, Uuid)> = BTreeMap::new();
     for letter in &letters {
         let died = newest.entry(work(letter)).or_insert((Instant::NegInfinity, Uuid::nil()));
-        *died = (*died).max((letter.dead_lettered_at, letter.dead_letter_id));
+        *died = (*died).max(letter.chronological_key());
     }
     for letter in letters {
         // A trigger holds a dead letter once a newer one of the same message supersedes it (facts §6.32).

@@ -15,11 +15,13 @@ use crate::{on_era_e, on_eras, on_every_era, on_newer_eras};
 on_eras!([era_b B, era_c C, era_d D] columns_that_the_service_made_up_are_not_restored);
 on_newer_eras!(
     an_import_from_a_broker_gets_its_stream_and_its_type,
-    an_import_is_listed_under_the_type_of_its_message
+    an_import_is_listed_under_the_type_of_its_message,
+    an_import_is_shown_and_counted_in_its_stream,
 );
 on_every_era!(an_unstored_event_gets_the_flags_of_its_type_or_needs_a_flag);
 on_era_e!(
     the_service_is_told_the_stream_of_an_import,
+    an_import_that_failed_again_is_replayed_from_its_newer_dead_letter,
     a_dead_letter_that_saved_made_up_columns_is_not_believed
 );
 
@@ -61,6 +63,30 @@ async fn a_dead_letter_that_saved_made_up_columns_is_not_believed(db: TestDataba
 
     assert_eq!(message.identity_in(&db, "wh_outbox").await, Some(message.identity()));
     assert_ne!(row(&db, "wh_outbox", "message_id", message.id).await["envelope_type"], "recovered");
+}
+
+async fn an_import_is_shown_and_counted_in_its_stream(db: TestDatabase) {
+    let [stored, imported] = Message::events();
+    db.insert(stored.stored_event()).await;
+    let letter = imported.import(&db, FROM_RABBITMQ_LAST_SUMMER).await;
+    let report =
+        |words: &[&str]| Whizbang::new(&db).args(words).args(["-o", "json"]).run().expect_status(0).json();
+
+    let stream = imported.stream.to_string();
+    assert_eq!(report(&["stream", "show", &stream])["data"][0]["dead_letter_id"], json!(letter));
+    assert_eq!(report(&["dlq", "histogram", "--by", "stream"])["data"][0]["group"], json!(stream));
+}
+
+async fn an_import_that_failed_again_is_replayed_from_its_newer_dead_letter(db: TestDatabase) {
+    let [message] = Message::events();
+    let import = message.import(&db, BrokerImport::default()).await;
+    Worker::start(&db).await.recover_due(10).await;
+    let newer = promote(&db, message.id);
+
+    refused(&db, import, &["--again", "--supersede-older"], "newer-incarnation");
+    let both = ["replay", &import.to_string(), &newer.to_string(), "--reason", "test", "--yes", "-o", "json"];
+    let report = Whizbang::new(&db).args(both).args(["--supersede-older"]).run().expect_status(3).json();
+    assert_ne!(report["data"][1]["result"], "skipped", "{report}");
 }
 
 async fn an_import_from_a_broker_gets_its_stream_and_its_type(db: TestDatabase) {

@@ -11,14 +11,17 @@ use crate::support::era::Era;
 use crate::support::message::Message;
 use crate::support::row::Row;
 use crate::support::screens::Screens;
-use crate::{on_every_era, on_every_era_and_e};
+use crate::{on_eras, on_every_era, on_every_era_and_e};
 
 on_every_era_and_e!(a_filter_that_misses_the_first_event_replays_none);
+on_eras!([era_e_plus EPlus] a_former_position_is_not_used_ahead_of_a_requeued_message);
 on_every_era!(
     a_whole_stream_is_replayed_in_any_order_and_in_chunks,
     a_dead_letter_that_was_given_up_holds_nothing_back,
     the_service_is_not_handed_a_later_message_alone,
     projections_and_received_events_wait_too,
+    a_locked_dead_letter_holds_back_those_that_were_named_before_it,
+    a_head_is_not_promoted_without_a_follower_that_is_running,
 );
 
 /// Three events of a stream that were dead-lettered in order. The first has another error than the two behind it.
@@ -46,6 +49,52 @@ async fn outbox_rows(db: &TestDatabase) -> i64 {
 
 fn change(db: &TestDatabase, words: &[&str]) -> Whizbang {
     Whizbang::new(db).args(words).args(["--reason", "test", "--yes"])
+}
+
+async fn a_locked_dead_letter_holds_back_those_that_were_named_before_it(db: TestDatabase) {
+    let [first, second, third] = dead_stream(&db).await.map(|letter| letter.to_string());
+    let mut service = db.connect().await;
+    let lock = format!("BEGIN; SELECT FROM wh_dead_letters WHERE dead_letter_id = '{first}' FOR UPDATE");
+    sqlx::raw_sql(sqlx::AssertSqlSafe(lock)).execute(&mut service).await.unwrap();
+
+    change(&db, &["replay", &third, &second, &first, "--lock-timeout", "100ms"]).run().expect_status(6);
+
+    assert_eq!(outbox_rows(&db).await, 0);
+}
+
+async fn a_head_is_not_promoted_without_a_follower_that_is_running(db: TestDatabase) {
+    let stream = Uuid::now_v7();
+    let instance = db.insert(Row::live_instance()).await;
+    let head = db.insert(Row::outbox().stream(stream).at("-3m")).await;
+    let running = db.insert(Row::outbox().stream(stream).at("-2m").leased_by(instance, "5m")).await;
+    db.insert(Row::outbox().stream(stream).at("-1m")).await;
+
+    let promote = ["promote", &head.to_string(), "--with-followers", "--generation", "g1"];
+    change(&db, &promote).run().expect_status(3);
+
+    let left: Vec<Uuid> =
+        db.scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY created_at)").await;
+    assert_eq!(left, [head, running]);
+}
+
+async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatabase) {
+    let [first, second] = Message::events();
+    first.send(&db).await;
+    second.send(&db).await;
+    let promote = |id: Uuid| {
+        let words = ["promote", &id.to_string(), "--generation", "g1", "-o", "json"];
+        change(&db, &words).run().expect_status(0).json()["summary"]["operation_id"].clone()
+    };
+    let promotion = promote(second.id);
+    promote(first.id);
+    done(&db, first.id, &[]);
+
+    change(&db, &["undo", promotion.as_str().unwrap()]).run().expect_status(6);
+    done(&db, second.id, &[]);
+
+    let order: Vec<Uuid> =
+        db.scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY emission_position)").await;
+    assert_eq!(order, [first.id, second.id]);
 }
 
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {

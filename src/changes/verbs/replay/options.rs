@@ -26,9 +26,9 @@ overrides! {
         again = "again",
         /// Also scheduled messages that must run only once
         break_at_most_once = "break-at-most-once",
-        /// Also messages that would run without their tenant, or as another kind of message
+        /// Include messages whose tenant, kind or event flags can't be restored
         allow_lossy = "allow-lossy",
-        /// Also when later messages of the stream may have run already
+        /// Include messages that would run before an earlier dead letter of their stream, or after newer messages
         allow_out_of_order = "allow-out-of-order",
         /// Also messages of sagas that have ended or are being compensated
         include_closed_sagas = "include-closed-sagas",

@@ -6,22 +6,25 @@ use uuid::Uuid;
 
 use crate::domain::change::Objection;
 use crate::domain::dead_letter::DeadLetter;
+use crate::domain::printed::command;
 use crate::domain::replay::choice::replay_table;
-use crate::domain::replay::earlier::{DeadLetterQueues, Routes, StreamLetter};
+use crate::domain::replay::earlier::{Batch, DeadLetterQueues, StreamLetter};
 use crate::domain::replay::facts::{Details, Habits};
 use crate::domain::replay::order::{LaterMessages, LaterRan, ran};
 use crate::domain::replay::ownership::Owner;
-use crate::domain::replay::placement::Neighbours;
+use crate::domain::replay::placement::{FormerPlace, Neighbours};
+use crate::domain::rerun::ALLOW_OUT_OF_ORDER;
 use crate::domain::tables::WorkTable;
 use crate::error::Result;
 use crate::store::ReadTx;
 use crate::store::service::replay_owners::{self, ReplayCandidates};
 use crate::store::service::{replay_facts, replay_order};
 
-/// What lies before and behind some dead letters in their streams.
+/// The earlier and later messages in the streams of some dead letters.
 pub struct StreamOrder {
     queues: DeadLetterQueues,
     neighbours: BTreeMap<Uuid, Neighbours>,
+    former_places: BTreeMap<Uuid, FormerPlace>,
     later: BTreeMap<Uuid, LaterMessages>,
     later_ran: BTreeMap<Uuid, (LaterRan, String)>,
     /// What is usual for the types of the received messages that the event store doesn't have.
@@ -84,6 +87,10 @@ impl StreamOrder {
         Ok(Self {
             queues: DeadLetterQueues::new(in_streams, tx.capabilities().orders_by_version()),
             neighbours: surroundings.neighbours,
+            former_places: details
+                .iter()
+                .filter_map(|(&id, known)| Some((id, known.before?.place()?)))
+                .collect(),
             later,
             later_ran,
             habits,
@@ -96,8 +103,23 @@ impl StreamOrder {
     }
 
     /// Objects if an earlier message of the stream is still a dead letter.
-    pub fn earlier_letters(&self, letter: Uuid, batch: &Routes) -> Option<Objection> {
+    pub fn earlier_letters(&self, letter: Uuid, batch: &Batch) -> Option<Objection> {
         self.queues.objection(letter, batch)
+    }
+
+    /// Objects if the place that the row had before it was promoted is now ahead of an earlier message.
+    pub fn earlier_requeued(&self, letter: Uuid) -> Option<Objection> {
+        let former = self.former_places.get(&letter)?;
+        let overtakes = former.overtakes(&self.neighbours(letter))
+            || self.later(letter).events.is_some_and(|events| events.follows_requeued);
+
+        overtakes.then(|| {
+            let message = format!(
+                "its former place is now ahead of an earlier message that was requeued; use {} instead",
+                command!("replay {letter}")
+            );
+            Objection::unless(ALLOW_OUT_OF_ORDER, "out-of-order", message)
+        })
     }
 
     pub(super) fn later(&self, letter: Uuid) -> LaterMessages {
@@ -112,9 +134,9 @@ impl StreamOrder {
         self.habits.get(message_type).cloned().unwrap_or_default()
     }
 
-    /// Whether this is a received event, and the order of its stream depends on when it returns.
+    /// Whether the order of its stream depends on when the message returns.
     pub(super) fn is_contested(&self, letter: Uuid) -> bool {
-        self.queues.is_contested(letter) || self.later(letter).events.is_some_and(|later| later.waits)
+        self.queues.has_neighbours(letter) || self.later(letter).events.is_some_and(|later| later.waits)
     }
 }
 

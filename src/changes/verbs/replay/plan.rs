@@ -15,13 +15,12 @@ use crate::domain::change::{Planned, Target};
 use crate::domain::dead_letter::DeadLetter;
 use crate::domain::recovery_policy::policy;
 use crate::domain::replay::choice::{Choice, choose, replay_table, unrecovered};
-use crate::domain::replay::earlier::Routes;
-use crate::domain::replay::facts::{Details, Facts};
+use crate::domain::replay::earlier::{Batch, Requeue};
+use crate::domain::replay::facts::{BeforeImage, Details, Facts};
 use crate::domain::replay::objections::{Rules, objections, overtaken, overtaken_in_inbox, warnings};
 use crate::domain::replay::order::LaterRan;
-use crate::domain::replay::placement::{FormerPlace, Place, Unplaced, place};
+use crate::domain::replay::placement::{Place, Unplaced, place};
 use crate::domain::replay::restore::{Restoration, restoration};
-use crate::domain::rerun::Route;
 use crate::domain::status::RecoveryStatus;
 use crate::domain::tables::WorkTable;
 use crate::domain::tables::table_name;
@@ -149,7 +148,9 @@ pub async fn plan(
             planned.push(Planned::unreadable(named, target, why));
             continue;
         }
-        let twice = *first.entry((replay_table(letter), letter.source_id)).or_insert(named);
+        // An outdated dead letter is refused anyway, and must not take the turn of the newer one.
+        let work = (replay_table(letter), letter.source_id);
+        let twice = if choice.newer.is_some() { named } else { *first.entry(work).or_insert(named) };
         let rival = found.unreadable.iter().find(|odd| odd.source_id == letter.source_id).map(unknown_rival);
         let sagas = sagas.get(&letter.dead_letter_id);
         let mut item = planner.judge(named, choice, (twice != named).then_some(twice))?;
@@ -271,7 +272,7 @@ impl Planner<'_> {
             && facts.table == Some(WorkTable::Inbox)
             && policy(letter.failure_reason).max_attempts > 0;
 
-        // The service requeues at a time and in an order of its own, which would decide the versions of the events.
+        // The service requeues at a time and in an order of its own, which would decide the order of the events.
         let we_must = self.order.is_contested(letter.dead_letter_id);
         let we_can = restoration.truly_lost().next().is_none();
         service_can && !(we_must && we_can)
@@ -279,14 +280,15 @@ impl Planner<'_> {
 
     /// Objects to the items that would overtake a dead letter, which depends on how the other items are requeued.
     fn check_earlier_letters(&self, planned: &mut [Planned<Item>]) {
-        let route = |item: &Planned<Item>| {
-            let route = if item.facts.as_ref()?.facts.handed_over { Route::Recovery } else { Route::Replay };
-            Some((item.dead_letter_id()?, route))
+        let member = |item: &Planned<Item>| {
+            let requeue =
+                if item.facts.as_ref()?.facts.handed_over { Requeue::AtNextScan } else { Requeue::Now };
+            Some((item.dead_letter_id()?, requeue))
         };
-        let routes: Routes = planned.iter().filter_map(route).collect();
+        let batch: Batch = planned.iter().filter_map(member).collect();
 
         for item in planned.iter_mut().filter(|item| item.facts.is_some()) {
-            let objection = item.dead_letter_id().and_then(|id| self.order.earlier_letters(id, &routes));
+            let objection = item.dead_letter_id().and_then(|id| self.order.earlier_letters(id, &batch));
             item.objections.extend(objection);
         }
     }
@@ -365,9 +367,10 @@ impl Planner<'_> {
     fn unplaced(&self, item: &Item) -> Unplaced {
         let letter = &item.facts.choice.chosen.letter;
         let details = &item.facts.details;
-        let saved = details
-            .before
-            .and_then(|before| Some(FormerPlace { at: before.created_at?, position: before.position }));
+
+        // The service's recovery appends a row to its stream, which is not where its event belongs.
+        let is_original = |before: &BeforeImage| !(before.was_requeued && details.event.is_some());
+        let saved = details.before.filter(is_original).and_then(BeforeImage::place);
         let made = crate::domain::tools::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
         Unplaced {

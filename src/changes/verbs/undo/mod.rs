@@ -11,7 +11,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 pub use self::verb::Undoing;
-use super::rerun::{Earlier, RerunGuard};
+use super::rerun::RerunGuard;
 use crate::changes::work::cap;
 use crate::domain::backoff::DEFAULT_MAX_ATTEMPTS;
 use crate::domain::change::Action;
@@ -84,7 +84,7 @@ impl Options {
             reset_attempts: false,
             max_attempts: DEFAULT_MAX_ATTEMPTS,
             rerun: RerunGuard::default(),
-            earlier: Earlier::Check,
+            checks_earlier_letters: true,
         })
     }
 }
@@ -230,6 +230,6 @@ pub struct Options {
     pub reset_attempts: bool,
     pub max_attempts: i32,
     pub rerun: RerunGuard,
-    /// Applies to the rows that return to a work table.
-    pub earlier: Earlier,
+    /// Whether to refuse a row that would return ahead of an earlier dead letter of its stream.
+    pub checks_earlier_letters: bool,
 }

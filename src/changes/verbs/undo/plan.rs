@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use uuid::Uuid;
 
 use super::{Options, UndoMethod};
-use crate::changes::verbs::rerun::Earlier;
 use crate::changes::verbs::{disposition, handover, rerun};
 use crate::changes::work::{cap, retention};
 use crate::changes::{side_effects, work};
 use crate::domain::change::{Action, Objection, Planned, Target};
+use crate::domain::replay::earlier::Requeue;
 use crate::domain::rerun::Route;
 use crate::domain::tables::WorkTable;
 use crate::domain::tools::instant::Instant;
@@ -139,8 +139,8 @@ async fn check_rerun(tx: &mut ReadTx<'_>, planned: &mut [Planned<Item>], options
         tx.foresee(questions).await;
     }
     // Other undos only hand a dead letter back to the service, in the state in which the service had it.
-    let earlier = if route == Route::InPlace { options.earlier } else { Earlier::Ignore };
-    let evidence = rerun::check_dead_letters(tx, planned, route, earlier, letter).await?;
+    let requeue = (route == Route::InPlace && options.checks_earlier_letters).then_some(Requeue::Now);
+    let evidence = rerun::check_dead_letters(tx, planned, route, requeue, letter).await?;
     object_to_second_run(tx, planned, &letters, &evidence, options.action).await?;
 
     let unparked = |item: &Item| {

@@ -52,6 +52,7 @@ SELECT
     ) AS unique_holder,
     coalesce(image.before ->> 'created_at', image.before ->> 'received_at')::timestamptz AS before_created_at,
     (image.before ->> 'emission_position')::bigint AS before_position,
+    image.before ->> 'recovered_from_dead_letter_id' IS NOT NULL AS before_was_requeued,
     coalesce(image.before ->> 'scheduled_for', d.envelope ->> 'scheduled_for')::timestamptz AS before_scheduled_for,
     coalesce(image.before ->> 'coalesce_group', d.envelope ->> 'coalesce_group') IS NOT NULL AS before_coalescing,
     event.version AS event_version,

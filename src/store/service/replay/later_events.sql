@@ -3,7 +3,7 @@
 -- (facts §4). Where the arrival is no longer known, UUIDv7 ids stand in for it.
 -- $1 dead letters  $2 when each was received, if known
 SELECT d.dead_letter_id, stored.any IS NOT NULL AS is_stored, coalesce(waiting.any, false) AS waits,
-       coalesce(waiting.unsequenced, false) AS waits_unsequenced
+       coalesce(waiting.unsequenced, false) AS waits_unsequenced, requeued.any IS NOT NULL AS follows_requeued
 FROM unnest($1::uuid[], $2::timestamptz[]) AS asked (dead_letter_id, received_at)
 CROSS JOIN LATERAL (
     SELECT d.dead_letter_id, d.source_id, d.sent_stream_id, lower(d.envelope #>> '{event_data,sid}') AS origin,
@@ -43,3 +43,16 @@ CROSS JOIN LATERAL (
         d.has_ordered_id AND substr(row.message_id::text, 15, 1) = '7' AND row.message_id > d.source_id
     )
 ) AS waiting
+LEFT JOIN LATERAL (
+    -- An earlier event has arrived anew since this one first arrived.
+    SELECT true AS any
+    FROM inbox_states AS s
+    WHERE s.stream_id = d.sent_stream_id AND s.processed_at IS NULL AND s.is_unstored AND s.received_at > asked.received_at
+      AND d.sequence IS NULL AND d.has_ordered_id AND substr(s.message_id::text, 15, 1) = '7' AND s.message_id < d.source_id
+      AND (
+          SELECT true FROM wh_dead_letters AS earlier
+          WHERE earlier.source_table IN ('wh_inbox', 'broker') AND earlier.source_id = s.message_id
+          LIMIT 1
+      )
+    LIMIT 1
+) AS requeued ON true

@@ -24,9 +24,8 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
 FROM (
     SELECT d.* FROM dead_letters_as_sent AS d WHERE d.stream_id = ANY ($2) AND d.recovered_at IS NULL AND d.dead_letter_id <> ALL ($1)
     UNION ALL
-    SELECT d.* FROM dead_letters_as_sent AS d
-    WHERE $3 AND d.stream_id IS NULL AND d.source_table IN ('wh_inbox', 'broker') AND d.recovered_at IS NULL
-      AND d.recovery_status IN (0, 2) AND d.sent_stream_id = ANY ($2) AND d.dead_letter_id <> ALL ($1)
+    SELECT d.* FROM streamless_letters AS d
+    WHERE $3 AND d.recovered_at IS NULL AND d.recovery_status IN (0, 2) AND d.sent_stream_id = ANY ($2) AND d.dead_letter_id <> ALL ($1)
     UNION ALL
     SELECT d.*
     FROM unnest($1::uuid[]) AS asked (id)
