@@ -100,11 +100,12 @@ async fn an_import_is_erased_with_the_stream_that_its_envelope_names() {
     let db = TestDatabase::new(Era::EPlus).await;
     let [message] = Message::events();
     let letter = message.import(&db, BrokerImport { has_session: false, has_envelope_type: false }).await;
+    done(&db, &["dlq", "hold", &letter.to_string()]);
     purge_stream(&db, message.stream).await;
 
     let refused = change(&db, &["replay", &letter.to_string()]).expect_status(6);
     assert!(refused.stdout.contains(&format!("stream erase {}", message.stream)), "{}", refused.stdout);
     done(&db, &["stream", "erase", "--all"]);
 
-    assert_eq!(db.scalar::<i64>("SELECT count(*) FROM wh_dead_letters").await, 0);
+    assert_eq!(copies_of(&db, "AggregateId").await, 0);
 }

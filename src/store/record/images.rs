@@ -18,7 +18,9 @@ queries! {
         INSERT INTO whizbang_operator.items
             (operation_id, ordinal, named, source_table, message_id, dead_letter_id, stream_id, before)
         SELECT $1, item.ordinal, item.id::text, coalesce(item.source_table, d.source_table), d.source_id,
-               d.dead_letter_id, d.stream_id, to_jsonb(d)
+               d.dead_letter_id,
+               coalesce(d.stream_id, (SELECT s.sent_stream_id FROM streamless_letters AS s WHERE s.dead_letter_id = d.dead_letter_id)),
+               to_jsonb(d)
         FROM unnest($2::int[], $3::uuid[], $4::text[]) AS item (ordinal, id, source_table)
         JOIN wh_dead_letters AS d ON d.dead_letter_id = item.id"],
         needs: ["wh_dead_letters"];
