@@ -36,6 +36,10 @@ pub fn failure(doing: &str, error: sqlx::Error) -> Error {
             .hint(
                 "if this role is meant to see only some rows, use `--partial-view` or `partial_view = true`",
             );
+    } else if database.r#where().is_some_and(|context| context.contains("require_full_view")) {
+        let grants = command!("migrate grants --role NAME --requester");
+        failure = failure.hint(format!("a requester needs the privileges listed by {grants}"));
+        failure = failure.hint("if the tables have row-level security, it also needs BYPASSRLS");
     } else if database.code() == "42501" {
         let grants = command!("migrate grants --role NAME");
         failure = failure.hint(format!("request the privileges listed by {grants}"));
