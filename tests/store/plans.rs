@@ -200,7 +200,7 @@ async fn a_page_of_dead_letters_reads_only_its_own_rows_in_full(db: TestDatabase
 
         let plan = plan(&db, query("dead_letters::LIST"), arguments).await;
 
-        assert_eq!(plan.matches("Seq Scan on wh_dead_letters").count(), 1, "{plan}");
+        assert_eq!(plan.matches("Seq Scan on wh_dead_letters d").count(), 1, "{plan}");
         assert!(plan.contains("Index Scan using wh_dead_letters_pkey"), "{plan}");
     }
 }

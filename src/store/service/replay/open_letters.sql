@@ -1,11 +1,46 @@
--- Lists the dead letters whose messages have yet to run in these streams, and the given ones in any state.
+-- Lists the first dead letters whose messages have yet to run in these streams, and the given ones in any state.
 --
 -- The newest dead letter of a message stands for it. An import from a broker may have no stream of its own, so those
 -- without one have to be opened. A damaged neighbour must not fail the statement, and counts as open if in doubt.
 -- $1 dead letters  $2 their streams  $3 some of them were received  $4 status 1 means that the message was requeued
+WITH member AS (
+    -- Era B has no index for looking up the other dead letters of a message, but they are in the same stream.
+    SELECT d.dead_letter_id, d.stream_id, d.queue, d.perspective_name, d.ordering_id,
+           (d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition <> 3
+            AND NOT ($4 AND d.recovery_status = 1)
+            AND d.dead_lettered_at = max(d.dead_lettered_at) OVER (PARTITION BY d.queue, d.source_id)) IS NOT FALSE AS is_open
+    FROM (
+        SELECT d.dead_letter_id, d.stream_id, d.source_id, d.perspective_name, d.recovered_at, d.recovery_status,
+               d.operator_disposition, d.dead_lettered_at,
+               CASE d.source_table WHEN 'broker' THEN 'wh_inbox' ELSE d.source_table END AS queue,
+               CASE d.source_table WHEN 'wh_perspective_events' THEN d.envelope ->> 'event_id' ELSE d.source_id::text END
+                   COLLATE "C" AS ordering_id
+        FROM wh_dead_letters AS d
+        WHERE d.stream_id = ANY ($2)
+        UNION ALL
+        SELECT d.dead_letter_id, d.sent_stream_id, d.source_id, NULL, d.recovered_at, d.recovery_status,
+               d.operator_disposition, d.dead_lettered_at, 'wh_inbox', d.source_id::text
+        FROM streamless_letters AS d
+        WHERE $3 AND d.recovered_at IS NULL AND d.sent_stream_id = ANY ($2)
+    ) AS d
+), chosen AS (
+    -- Any earlier dead letter is enough to refuse a message, so the start of each queue stands for a long one.
+    SELECT other.dead_letter_id, true AS is_open
+    FROM (
+        SELECT m.dead_letter_id,
+               row_number() OVER (PARTITION BY m.stream_id, m.queue, m.perspective_name ORDER BY m.ordering_id) AS place
+        FROM member AS m
+        WHERE m.is_open AND m.dead_letter_id <> ALL ($1)
+    ) AS other
+    WHERE other.place <= 100
+    UNION ALL
+    SELECT m.dead_letter_id, m.is_open FROM member AS m WHERE m.dead_letter_id = ANY ($1)
+    UNION ALL
+    (SELECT asked.id, false FROM unnest($1::uuid[]) AS asked (id) EXCEPT SELECT m.dead_letter_id, false FROM member AS m)
+)
 SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream_id, coalesce(d.sent_type, '') AS message_type,
        coalesce(d.perspective_name, CASE WHEN kind.is_item THEN d.envelope ->> 'perspective_name' END) AS perspective_name,
-       state.is_open IS NOT FALSE AS is_open, message.id AS ordering_id, event.version,
+       state.is_open, message.id AS ordering_id, event.version,
        CASE WHEN kind.is_received THEN d.envelope #>> '{event_data,sid}' END AS origin,
        CASE WHEN kind.is_received THEN nullif(substring(d.envelope #>> '{event_data,sseq}' FROM '^\d{1,18}$')::bigint, 0) END AS origin_sequence,
        CASE
@@ -21,33 +56,17 @@ SELECT d.dead_letter_id, d.source_table, d.source_id, d.sent_stream_id AS stream
        coalesce(d.dead_lettered_at, 'infinity') AS dead_lettered_at, coalesce(d.failure_reason, 99) AS failure_reason,
        coalesce(d.recovery_attempts, 0) AS recovery_attempts,
        (d.recovery_status = 0 AND d.operator_disposition IN (0, 1) AND coalesce(d.next_recovery_at <= now(), true)) IS TRUE AS is_due
-FROM (
-    SELECT d.* FROM dead_letters_as_sent AS d WHERE d.stream_id = ANY ($2) AND d.recovered_at IS NULL AND d.dead_letter_id <> ALL ($1)
-    UNION ALL
-    SELECT d.* FROM streamless_letters AS d
-    WHERE $3 AND d.recovered_at IS NULL AND d.recovery_status IN (0, 2) AND d.sent_stream_id = ANY ($2) AND d.dead_letter_id <> ALL ($1)
-    UNION ALL
-    SELECT d.*
-    FROM unnest($1::uuid[]) AS asked (id)
-    CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = asked.id OFFSET 0) AS d
-) AS d
+FROM chosen
+CROSS JOIN LATERAL (SELECT * FROM dead_letters_as_sent AS d WHERE d.dead_letter_id = chosen.dead_letter_id OFFSET 0) AS d
 CROSS JOIN LATERAL (
     SELECT d.source_table = 'wh_perspective_events' AS is_item, d.source_table IN ('wh_inbox', 'broker') AS is_received
 ) AS kind
 CROSS JOIN LATERAL (
-    SELECT d.recovered_at IS NULL AND d.recovery_status NOT IN (3, 4) AND d.operator_disposition <> 3
-       AND NOT ($4 AND d.recovery_status = 1)
-       AND CASE
-           WHEN kind.is_item THEN (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = d.source_id AND w.processed_at IS NULL)
-           WHEN kind.is_received THEN (SELECT w.message_id FROM inbox_states AS w WHERE w.message_id = d.source_id AND w.processed_at IS NULL)
-           ELSE (SELECT w.message_id FROM outbox_rows AS w WHERE w.message_id = d.source_id AND w.processed_at IS NULL)
-       END IS NULL
-       AND (
-           SELECT true FROM wh_dead_letters AS newer
-           WHERE newer.source_table = ANY (CASE WHEN kind.is_received THEN '{wh_inbox,broker}' ELSE ARRAY[d.source_table] END)
-             AND newer.source_id = d.source_id AND newer.dead_lettered_at > d.dead_lettered_at
-           LIMIT 1
-       ) IS NULL
+    SELECT chosen.is_open AND CASE
+        WHEN kind.is_item THEN (SELECT w.event_work_id FROM perspective_rows AS w WHERE w.event_work_id = d.source_id AND w.processed_at IS NULL)
+        WHEN kind.is_received THEN (SELECT w.message_id FROM inbox_states AS w WHERE w.message_id = d.source_id AND w.processed_at IS NULL)
+        ELSE (SELECT w.message_id FROM outbox_rows AS w WHERE w.message_id = d.source_id AND w.processed_at IS NULL)
+    END IS NULL
     OFFSET 0
 ) AS state (is_open)
 CROSS JOIN LATERAL (
@@ -65,4 +84,4 @@ LEFT JOIN LATERAL (
       AND i.before ->> 'handler_name' NOT IN ('recovered', 'broker-recovered')
     LIMIT 1
 ) AS promoted ON true
-WHERE (state.is_open IS NOT FALSE OR d.dead_letter_id = ANY ($1)) AND d.source_table IS NOT NULL AND d.source_id IS NOT NULL
+WHERE (state.is_open OR d.dead_letter_id = ANY ($1)) AND d.source_table IS NOT NULL AND d.source_id IS NOT NULL

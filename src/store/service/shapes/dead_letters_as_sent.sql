@@ -16,7 +16,12 @@ SELECT d.*,
                    substring(d.envelope #>> '{event_data,h,0,md,AggregateId}' FROM '^[0-9A-Fa-f]{8}(?:-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$')::uuid,
                    '00000000-0000-0000-0000-000000000000'
                ),
-               (SELECT import.source_id FROM wh_dead_letters AS import WHERE import.source_table = 'broker' AND import.source_id = d.source_id LIMIT 1)
+               -- Era B has neither imports nor an index for this lookup.
+               CASE WHEN (SELECT true FROM wh_dead_letters AS import WHERE import.source_table = 'broker' LIMIT 1) THEN (
+                   SELECT import.source_id FROM wh_dead_letters AS import
+                   WHERE import.source_table = 'broker' AND import.source_id = d.source_id
+                   LIMIT 1
+               ) END
            )
        END AS sent_stream_id
 FROM wh_dead_letters AS d
