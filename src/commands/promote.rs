@@ -37,7 +37,7 @@ pub struct Promote {
     /// Give up on the messages so they are never retried, instead of holding them for a decision
     #[arg(long, conflicts_with = "let_service_recover")]
     give_up: bool,
-    /// Let the service requeue the messages automatically; they lose their stream position, and builds before October 2026 also drop columns
+    /// Let the service requeue the messages automatically; they return to the end of their streams in no particular order, and builds before October 2026 also drop columns
     #[arg(long)]
     let_service_recover: bool,
     /// Also move all later messages in their streams, in reverse order so none can run meanwhile

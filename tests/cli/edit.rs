@@ -113,7 +113,9 @@ async fn an_edit_equals_a_replay_except_for_id_and_body(db: TestDatabase) {
             }
             let mut differences = differing(&ours, &theirs);
             // Nothing came back: the old dead letter is given up, and the new message is one of its own.
-            differences.retain(|name| name != time && name != "recovered_from_dead_letter_id");
+            differences.retain(|name| {
+                ![time, "recovered_from_dead_letter_id", "chain_emitted_at"].contains(&name.as_str())
+            });
             assert_eq!(differences, ["event_data", "message_id"], "{table:?} {promoted} {stored}");
             let old: i64 = db
                 .scalar(&format!("SELECT count(*) FROM {} WHERE message_id = '{message}'", table.name()))

@@ -73,7 +73,8 @@ async fn an_invalid_byte_hides_no_dead_letter() {
         assert_eq!(rows(&db, line).len(), count, "{line}");
     }
     // An export is exact or fails.
-    whizbang(&db, "dlq export").run().expect_status(1);
+    let export = whizbang(&db, "dlq export").run().expect_status(1);
+    assert!(export.stderr.contains(&odd.to_string()), "{}", export.stderr);
     let doctor = rows(&db, "doctor");
     let encoding = doctor.iter().find(|row| row["check"] == "encoding").unwrap();
     assert!(encoding["finding"].as_str().unwrap().contains(&odd.to_string()), "{encoding}");

@@ -174,6 +174,7 @@ async fn no_generation(tx: &mut ReadTx<'_>) -> Result<Error> {
         .hint(hint))
 }
 
+const UNORDERED: &str = "the service may requeue it out of order with the other messages of its stream";
 const OVERTAKEN: &str = "it will run out of order if it is replayed after the messages behind it have run";
 
 /// Warns if the row is delayed in a way that a replay would not restore.
@@ -320,6 +321,9 @@ impl Verb for Promoting {
             }
             if self.options.fate == Fate::Service {
                 item.objections.extend(work::at_most_once(row));
+                if row.stream_id.is_some() {
+                    item.warnings.push(UNORDERED.to_owned());
+                }
             }
             if recovery.follows_message && self.options.fate == Fate::Service {
                 let parked = row.scheduled_for == Some(Instant::Infinity);

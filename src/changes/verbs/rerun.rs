@@ -26,7 +26,7 @@ overrides! {
 
 /// Checks the items for which `letter` names a dead letter. Returns the evidence.
 ///
-/// Earlier dead letters of the same stream are only considered if `requeue` says when the messages return.
+/// `requeue` says when the messages return. Without it, an earlier dead letter of the same stream only causes a warning.
 pub async fn check_dead_letters<F>(
     tx: &mut ReadTx<'_>,
     planned: &mut [Planned<F>],
@@ -39,7 +39,7 @@ pub async fn check_dead_letters<F>(
         return Ok(EvidenceById::new());
     }
     let order = StreamOrder::read(tx, &letters).await?;
-    let batch: Batch = letters.iter().filter_map(|&letter| Some((letter, requeue?))).collect();
+    let batch: Batch = letters.iter().map(|&letter| (letter, requeue.unwrap_or(Requeue::Now))).collect();
     let evidence = rerun::of_dead_letters(tx, letters).await?;
 
     for item in planned {
@@ -47,7 +47,17 @@ pub async fn check_dead_letters<F>(
         item.objections.extend(evidence.get(&letter).into_iter().flat_map(|known| objections(known, route)));
         let Some((later, why)) = order.later_ran(letter) else { continue };
         item.objections.extend(out_of_order(later, &why, route));
-        item.objections.extend(order.earlier_letters(letter, &batch));
+
+        let earlier = order.earlier_letters(letter, &batch);
+        if requeue.is_some() {
+            item.objections.extend(earlier);
+        } else if let Some(earlier) = earlier.and_then(|objection| objection.lapses_with)
+            && !batch.contains_key(&earlier)
+        {
+            item.warnings.push(format!(
+                "it could run before an earlier message of its stream, which is still dead letter {earlier}"
+            ));
+        }
         if route == Route::InPlace && requeue.is_some() {
             item.objections.extend(order.earlier_requeued(letter));
         }

@@ -134,7 +134,10 @@ impl DeadLetterQueues {
         };
         if !returns_first {
             let replay = command!("replay --stream {}", letter.queue.stream_id);
-            let advice = format!("the service can't be relied on to requeue that one first; use {replay}");
+            let is_staggered = requeue == Requeue::AtRandom && nearest.died_before(letter);
+            let remedy =
+                if is_staggered { "pass `--stagger 0s`".to_owned() } else { format!("use {replay}") };
+            let advice = format!("the service can't be relied on to requeue that one first; {remedy}");
             return Some(objection(nearest, &advice));
         }
 

@@ -1,6 +1,6 @@
 //! Reads what an operation did, in order to undo it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 use sqlx::postgres::PgRow;
@@ -22,6 +22,7 @@ queries! {
         "FROM (SELECT) AS one LEFT JOIN (", sql!("record/undo/last_change.sql"), ") AS last ON true"
     ];
     EVENTS_ADDED = [sql!("record/undo/events_added.sql")];
+    REQUEUED_SINCE = [sql!("record/undo/requeued_since.sql")];
     REWINDS = [sql!("record/undo/rewinds.sql")];
 }
 
@@ -109,6 +110,26 @@ pub async fn last_change(tx: &mut ReadTx<'_>, actor: &str) -> Result<(Option<Las
     let (id, is_older, unfinished): (Option<Uuid>, Option<bool>, Option<Uuid>) =
         tx.row("find the last change", find).await?;
     Ok((id.zip(is_older).map(|(id, is_older)| LastChange { id, is_older }), unfinished))
+}
+
+/// The statement of [`requeued_since`], to prefetch it.
+pub fn ask_requeued_since(operation: Uuid, streams: &BTreeSet<Uuid>) -> Statement {
+    statement(REQUEUED_SINCE).bind(operation).bind(Vec::from_iter(streams.iter().copied()))
+}
+
+/// For each of these streams, the latest operation that has requeued other messages since `operation`.
+pub async fn requeued_since(
+    tx: &mut ReadTx<'_>,
+    operation: Uuid,
+    streams: &BTreeSet<Uuid>,
+) -> Result<BTreeMap<Uuid, Uuid>> {
+    if streams.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+
+    let found: Vec<(Uuid, Uuid)> =
+        tx.rows("look for later changes to the streams", ask_requeued_since(operation, streams)).await?;
+    Ok(found.into_iter().collect())
 }
 
 /// The items whose events the service added to the event store during recovery.

@@ -20,6 +20,7 @@ on_every_era!(
     a_dead_letter_that_was_given_up_holds_nothing_back,
     the_service_is_not_handed_a_later_message_alone,
     projections_and_received_events_wait_too,
+    an_undo_warns_if_a_later_message_could_run_first,
     a_locked_dead_letter_holds_back_those_that_were_named_before_it,
     a_head_is_not_promoted_without_a_follower_that_is_running,
 );
@@ -95,6 +96,23 @@ async fn a_former_position_is_not_used_ahead_of_a_requeued_message(db: TestDatab
     let order: Vec<Uuid> =
         db.scalar("SELECT ARRAY(SELECT message_id FROM wh_outbox ORDER BY emission_position)").await;
     assert_eq!(order, [first.id, second.id]);
+}
+
+async fn an_undo_warns_if_a_later_message_could_run_first(db: TestDatabase) {
+    let [first, second, third] = dead_stream(&db).await.map(|letter| letter.to_string());
+    let operation = |words: &[&str]| {
+        let report = change(&db, words).args(["-o", "json"]).run().expect_status(0).json();
+        report["summary"]["operation_id"].as_str().unwrap().to_owned()
+    };
+    let undo = |operation: &str| change(&db, &["undo", operation]).run().expect_status(0).stderr;
+
+    let warnings = undo(&operation(&["dlq", "hold", &third]));
+    assert!(warnings.contains(&second), "{warnings}");
+
+    let earlier = operation(&["replay", &first]);
+    let later = operation(&["replay", &second]);
+    let warnings = undo(&earlier);
+    assert!(warnings.contains(&later), "{warnings}");
 }
 
 async fn a_filter_that_misses_the_first_event_replays_none(db: TestDatabase) {

@@ -74,10 +74,13 @@ impl<'a> Model<'a> {
             });
         }
 
-        // The service has handled other messages before. They show whizbang what is usual for each type.
         db.insert(Row::cursor(stream, None)).await;
-        for kind in [MessageKind::Event, MessageKind::EphemeralEvent].into_iter().filter(|_| seed % 4 != 0) {
-            db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event()).await;
+
+        // Most services have handled other messages before, which show whizbang what is usual for each type.
+        if !seed.is_multiple_of(4) {
+            for kind in [MessageKind::Event, MessageKind::EphemeralEvent] {
+                db.insert(Message::new(kind, Uuid::now_v7(), 1).stored_event()).await;
+            }
         }
 
         let worker = Some(Worker::start(db).await);

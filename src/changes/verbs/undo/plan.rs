@@ -1,6 +1,6 @@
 //! Plans an undo: the effect on each item, and the objections to it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use uuid::Uuid;
 
@@ -9,6 +9,7 @@ use crate::changes::verbs::{disposition, handover, rerun};
 use crate::changes::work::{cap, retention};
 use crate::changes::{side_effects, work};
 use crate::domain::change::{Action, Objection, Planned, Target};
+use crate::domain::printed::command;
 use crate::domain::replay::earlier::Requeue;
 use crate::domain::rerun::Route;
 use crate::domain::tables::WorkTable;
@@ -61,7 +62,13 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
     }
     let mut questions = Drift::questions(tx, chosen.iter().flatten(), options);
     questions.push(retained::ask_pruned(tx, options.operation));
+    let streams = withdrawn_from(chosen.iter().flatten(), options.action);
+    if !streams.is_empty() {
+        questions.push(undo::ask_requeued_since(options.operation, &streams));
+    }
     tx.foresee(questions).await;
+
+    let requeued_since = undo::requeued_since(tx, options.operation, &streams).await?;
     let drift = Drift::read(tx, chosen.iter().flatten(), options).await?;
     let pruned = retained::pruned(tx, options.operation).await?;
     let planned = ids.iter().zip(chosen).map(|(&id, done)| {
@@ -71,7 +78,14 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
             return unknown();
         }
         let Some(table) = done.work_table else { return unknown() };
+        let later = done.stream_id.and_then(|stream| requeued_since.get(&stream));
         let mut item = drift.judge(id, done, table, options);
+        if let Some(later) = later {
+            item.warnings.push(format!(
+                "other messages of its stream were requeued since, and may now run without it; to withdraw them too, run {}",
+                command!("undo {later}")
+            ));
+        }
         if let Some(pruned) = pruned.filter(|_| item.facts.as_ref().is_some_and(|item| !item.done.has_image))
         {
             let message = format!("its saved row was {pruned}");
@@ -80,6 +94,16 @@ pub async fn find(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result
         item
     });
     Ok(planned.collect())
+}
+
+/// The streams from which undoing `action` withdraws a message that was going to run.
+fn withdrawn_from<'a>(items: impl Iterator<Item = &'a DoneItem>, action: Action) -> BTreeSet<Uuid> {
+    match action {
+        Action::Replay | Action::Unhold | Action::RetryByService | Action::Sweep | Action::ReleaseCohort => {
+            items.filter_map(|item| item.stream_id).collect()
+        }
+        _ => BTreeSet::new(),
+    }
 }
 
 pub async fn plan(tx: &mut ReadTx<'_>, ids: &[Uuid], options: Options) -> Result<Vec<Planned<Item>>> {

@@ -81,8 +81,10 @@ pub async fn partitions(tx: &mut ReadTx<'_>) -> Result<i32> {
     let samples: Vec<(i32, i32)> =
         samples.into_iter().map(|sample| (sample.hash, sample.partition_number)).collect();
     partitions::count(&samples).ok_or_else(|| {
-        Error::schema("cannot determine the service's partition count from its streams")
-            .hint(format!("let the service recover the dead letters: {}", command!("dlq retry-by-service")))
+        Error::schema("cannot determine the service's partition count from its streams").hint(format!(
+            "let the service recover the dead letters, one at a time for each stream: {}",
+            command!("dlq retry-by-service ID")
+        ))
     })
 }
 

@@ -1,0 +1,19 @@
+-- For each stream, the latest operation that has requeued messages there since this one, and was not undone.
+-- $1 operation  $2 streams
+SELECT stream.id, later.operation_id
+FROM unnest($2::uuid[]) AS stream (id)
+CROSS JOIN LATERAL (
+    SELECT o.operation_id
+    FROM (
+        SELECT DISTINCT i.operation_id FROM whizbang_operator.items AS i
+        WHERE i.stream_id = stream.id AND i.operation_id > $1 AND i.result IN ('done', 'pending')
+    ) AS i
+    JOIN whizbang_operator.operations AS o ON o.operation_id = i.operation_id
+    WHERE o.action IN ('replay', 'unhold', 'retry-by-service', 'sweep', 'release-cohort')
+      AND NOT EXISTS (
+          SELECT FROM whizbang_operator.operations AS u
+          WHERE u.action = 'undo' AND u.parameters ->> 'operation' = o.operation_id::text AND u.done > 0
+      )
+    ORDER BY o.operation_id DESC
+    LIMIT 1
+) AS later
