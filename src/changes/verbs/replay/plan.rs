@@ -368,16 +368,18 @@ impl Planner<'_> {
         let letter = &item.facts.choice.chosen.letter;
         let details = &item.facts.details;
 
+        let former = details.before.and_then(BeforeImage::place);
         // The service's recovery appends a row to its stream, which is not where its event belongs.
-        let is_original = |before: &BeforeImage| !(before.was_requeued && details.event.is_some());
-        let saved = details.before.filter(is_original).and_then(BeforeImage::place);
+        let may_be_misplaced =
+            details.event.is_some() && details.before.is_some_and(|before| before.was_requeued);
+        let saved = if may_be_misplaced { None } else { former };
         let made = crate::domain::tools::ids::uuid_v7_millis(letter.source_id)
             .map(|millis| Instant::from_unix_micros(millis.saturating_mul(1_000)));
         Unplaced {
             message_id: letter.source_id,
             saved,
             // Without a before-image, guess the time from the event or the id. The neighbours limit the guess.
-            original: saved.map(|saved| saved.at).or(details.event.map(|event| event.created_at)).or(made),
+            original: former.map(|former| former.at).or(details.event.map(|event| event.created_at)).or(made),
             neighbours: self.order.neighbours(letter.dead_letter_id),
         }
     }
