@@ -14,9 +14,11 @@ use crate::store::{Decoded, ReadTx, Store, Unreadable};
 use crate::ui::output_failure;
 use crate::view::{Cell, Column, InService, Kind, Page, Shown, Summary};
 
-/// How far portions may grow beyond [`List::PORTION`] if [`List::keep`] drops most rows. It stays small because rows are judged
-/// while the transaction is open.
-const SPARSE_PORTION: u64 = 1_000;
+/// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
+const CHUNK: u64 = 500;
+/// The same limit for lists where [`List::keep`] drops most rows. It stays small because rows are judged while the
+/// transaction is open.
+const LARGEST_PORTION: u64 = 1_000;
 
 // Flags of every list.
 #[derive(Args, Clone, Debug)]
@@ -58,9 +60,6 @@ pub trait List {
     type Line: 'static;
     /// The position of a row in the list; smaller comes first. No two rows of a service have the same key.
     type Key: Position;
-
-    /// The most rows that one transaction fetches, so that memory does not grow with `--limit`.
-    const PORTION: u64 = 500;
 
     fn kind(&self) -> &'static Kind<InService<Self::Line>>;
 
@@ -142,7 +141,7 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &mut L, flags: &PageF
     let shown = context.console.layout().shown(list.kind())?;
     let prefix = context.cursor_prefix();
     // The first page is fetched before the report begins, so that the server's clock is known.
-    let mut portion = flags.limit.min(L::PORTION);
+    let mut portion = flags.limit.min(CHUNK);
     let mut rows = fetch(&mut context.store, list, after.as_ref(), &prefix, portion, &shown).await?;
     context.adopt_server_clock();
     let Context { console, store, .. } = context;
@@ -152,7 +151,7 @@ pub async fn run<L: List>(context: &mut Context<'_>, list: &mut L, flags: &PageF
         let last_page = (rows.len() as u64) <= portion;
         // When most rows are dropped, fetch larger portions: the server may have to scan all rows for each one.
         if rows.iter().filter(|(_, row)| list.keep(row)).count() <= rows.len() / 2 {
-            portion = (portion * 8).min(L::PORTION.max(SPARSE_PORTION));
+            portion = (portion * 8).min(LARGEST_PORTION);
         }
         for (service, row) in rows {
             if list.keep(&row) && writer.count() == flags.limit {
@@ -208,11 +207,11 @@ pub async fn for_each<L: List>(
     let shown = context.console.layout().shown(list.kind())?;
     let mut after = None;
     loop {
-        let rows = fetch(&mut context.store, list, after.as_ref(), "", L::PORTION, &shown).await?;
+        let rows = fetch(&mut context.store, list, after.as_ref(), "", CHUNK, &shown).await?;
         rows.iter().map(|(_, row)| row).filter(|row| list.keep(row)).for_each(&mut visit);
 
         match rows.last() {
-            Some((service, row)) if rows.len() as u64 > L::PORTION => {
+            Some((service, row)) if rows.len() as u64 > CHUNK => {
                 after = Some((list.key(row), service.clone()))
             }
             _ => return Ok(()),

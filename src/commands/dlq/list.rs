@@ -102,9 +102,6 @@ impl listing::List for DeadLetters {
     type Line = ListedLetter;
     type Key = Place;
 
-    // Every portion costs a scan of the table, because the time has no index.
-    const PORTION: u64 = 5_000;
-
     fn kind(&self) -> &'static Kind<InService<ListedLetter>> {
         &KIND
     }
